@@ -1,8 +1,8 @@
 import ClusterModel
 
 /// One decoded command: what a transaction decided on.
-struct StoreCommand: Sendable {
-  enum Change: Sendable {
+package struct StoreCommand: Sendable {
+  package enum Change: Sendable {
     case put(any StoreObject, expected: UInt64)
     case remove(StoreObjectKey, expected: UInt64)
     case check(StoreObjectKey, expected: UInt64)
@@ -18,19 +18,21 @@ extension StoreTransaction {
     var command = StoreCommand(proposedAt: now)
     var changed = false
     for key in touched {
-      guard let change = change(of: key, key.kind.objectType) else { continue }
+      guard let change = key.kind.objectType.change(of: key.id, from: base, to: view) else { continue }
       if case .check = change {} else { changed = true }
       command.changes.append(change)
     }
     if !changed { command.changes = [] }
     return command
   }
+}
 
-  private func change<Object: StoreObject>(of key: StoreObjectKey, _: Object.Type) -> StoreCommand.Change? {
-    let id = Object.ID(key.id)
-    let old = base[keyPath: Object.table][id]
+extension StoreObject {
+  package static func change(of id: String, from base: StoreView, to view: StoreView) -> StoreCommand.Change? {
+    let key = StoreObjectKey(kind: kind, id: id)
+    let old = base[keyPath: table][ID(id)]
     let expected = old?.meta.version ?? 0
-    switch view[keyPath: Object.table][id] {
+    switch view[keyPath: table][ID(id)] {
     case let new? where new != old: return .put(new, expected: expected)
     case nil where old != nil: return .remove(key, expected: expected)
     // What was put as it is, too: the rest is only right if it still is so.

@@ -34,6 +34,18 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
 
   /// Keeps the kind's further indexes true after one object was added (`old` nil), changed or removed (`new` nil).
   static func reindex(_ view: inout StoreView, old: Self?, new: Self?)
+
+  // What the store does with an object whose kind it learns from a command. All kinds share the code, but as requirements it is compiled for each
+  // of them: code for any kind would look up at run time how to copy an object.
+
+  /// Zero when there is none.
+  static func version(of id: String, in view: StoreView) -> UInt64
+  /// Gives up the name that an object has in the view if it is another than `kept`.
+  static func releaseName(of id: String, unless kept: String?, in view: inout StoreView)
+  static func drop(_ id: String, from view: inout StoreView) -> StoreChange?
+  func store(in view: inout StoreView, at now: Timestamp) throws(StoreRejection) -> StoreChange
+  /// What a transaction did to it; nil if it is in neither view.
+  static func change(of id: String, from base: StoreView, to view: StoreView) -> StoreCommand.Change?
 }
 
 extension StoreObject {

@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Raft
 
 extension StoreView {
@@ -25,18 +25,18 @@ extension StoreView {
     for change in command.changes { releaseName(replacedBy: change) }
     var changes: [StoreChange] = []
     for case .remove(let key, _) in command.changes {
-      if let change = drop(key, key.kind.objectType) { changes.append(change) }
+      if let change = key.kind.objectType.drop(key.id, from: &self) { changes.append(change) }
     }
-    for case .put(let object, _) in command.changes { changes.append(try store(object, at: command.proposedAt)) }
-    while let oldest = surplusRequest(at: command.proposedAt), let change = drop(oldest, RequestRecord.self) { changes.append(change) }
+    for case .put(let object, _) in command.changes { changes.append(try object.store(in: &self, at: command.proposedAt)) }
+    while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) { changes.append(change) }
     return changes
   }
 
   /// The oldest request record, when there are too many.
-  private func surplusRequest(at now: Timestamp) -> StoreObjectKey? {
+  private func surplusRequest(at now: Timestamp) -> Identifier<RequestRecord>? {
     guard requestAges.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else { return nil }
     let isYoung = now - record.meta.createdAt <= Self.requestAge
-    return isYoung && requestAges.count <= Self.youngRequestLimit ? nil : StoreObjectKey(kind: .request, id: oldest.rawValue)
+    return isYoung && requestAges.count <= Self.youngRequestLimit ? nil : oldest
   }
 
   private func verifyVersion(_ change: StoreCommand.Change) throws(StoreRejection) {
@@ -45,40 +45,40 @@ extension StoreView {
       case .put(let object, let expected): (object.key, expected)
       case .remove(let key, let expected), .check(let key, let expected): (key, expected)
       }
-    let actual = version(of: key, key.kind.objectType)
+    let actual = key.kind.objectType.version(of: key.id, in: self)
     if actual != expected { throw .version(key, expected: expected, actual: actual) }
-  }
-
-  private func version<Object: StoreObject>(of key: StoreObjectKey, _: Object.Type) -> UInt64 {
-    self[keyPath: Object.table][Object.ID(key.id)]?.meta.version ?? 0
   }
 
   private mutating func releaseName(replacedBy change: StoreCommand.Change) {
     switch change {
-    case .put(let object, _): releaseName(of: object.key, unless: object.uniqueName, object.key.kind.objectType)
-    case .remove(let key, _): releaseName(of: key, unless: nil, key.kind.objectType)
+    case .put(let object, _): object.key.kind.objectType.releaseName(of: object.key.id, unless: object.uniqueName, in: &self)
+    case .remove(let key, _): key.kind.objectType.releaseName(of: key.id, unless: nil, in: &self)
     case .check: break
     }
   }
+}
 
-  private mutating func releaseName<Object: StoreObject>(of key: StoreObjectKey, unless kept: String?, _: Object.Type) {
-    guard let old = self[keyPath: Object.table][Object.ID(key.id)], old.uniqueName != kept else { return }
-    self[keyPath: Object.table].releaseName(of: old)
+extension StoreObject {
+  package static func version(of id: String, in view: StoreView) -> UInt64 { view[keyPath: table][ID(id)]?.meta.version ?? 0 }
+
+  package static func releaseName(of id: String, unless kept: String?, in view: inout StoreView) {
+    guard let old = view[keyPath: table][ID(id)], old.uniqueName != kept else { return }
+    view[keyPath: table].releaseName(of: old)
   }
 
-  private mutating func drop<Object: StoreObject>(_ key: StoreObjectKey, _: Object.Type) -> StoreChange? {
-    guard let old = self[keyPath: Object.table][Object.ID(key.id)] else { return nil }
-    remove(old)
-    return Object.change(old: old, new: nil)
+  package static func drop(_ id: String, from view: inout StoreView) -> StoreChange? {
+    guard let old = view[keyPath: table][ID(id)] else { return nil }
+    view.remove(old)
+    return change(old: old, new: nil)
   }
 
-  private mutating func store<Object: StoreObject>(_ object: Object, at now: Timestamp) throws(StoreRejection) -> StoreChange {
-    let table = self[keyPath: Object.table]
-    if let owner = table.nameOwner(blocking: object) { throw .nameTaken(object.key, by: owner.rawValue) }
-    let old = table[object.id]
-    var new = object
-    new.meta = Meta(version: index, createdAt: old?.meta.createdAt ?? now, updatedAt: now)
-    set(new)
-    return Object.change(old: old, new: new)
+  package func store(in view: inout StoreView, at now: Timestamp) throws(StoreRejection) -> StoreChange {
+    let table = view[keyPath: Self.table]
+    if let owner = table.nameOwner(blocking: self) { throw .nameTaken(key, by: owner.rawValue) }
+    let old = table[id]
+    var new = self
+    new.meta = Meta(version: view.index, createdAt: old?.meta.createdAt ?? now, updatedAt: now)
+    view.set(new)
+    return Self.change(old: old, new: new)
   }
 }
