@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 import SwiftProtobuf
 import WarrenAPI
 

@@ -1,10 +1,9 @@
 package import ClusterModel
-package import HashTreeCollections
 import Orchestration
 
 extension StoreTransaction: ReconcilerTransaction {
-  package var nodes: TreeDictionary<NodeID, ClusterNode>.Values { view.nodes }
-  package var tasks: TreeDictionary<TaskID, ClusterTask>.Values { view.tasks }
+  package var nodes: StoreTable<ClusterNode> { view.nodes }
+  package var tasks: StoreTable<ClusterTask> { view.tasks }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   package func mayStart(_ service: ClusterService) -> Bool { view.blockers(of: service).isEmpty }

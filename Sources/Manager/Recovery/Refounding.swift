@@ -1,5 +1,4 @@
 package import ClusterModel
-import HashTreeCollections
 import Orchestration
 import Raft
 

@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 
 /// How many objects there are, kept current change by change: counting anew costs too much in a large cluster.
 struct StoreCensus: Sendable, Equatable {

@@ -1,15 +1,24 @@
-import HashTreeCollections
+package import HashTreeCollections
 
 /// The objects of one kind by id, and by unique name where the kind has one.
 ///
 /// Copies share structure: a copy costs nothing, a change after it costs the path to the changed leaf.
 package struct StoreTable<Object: StoreObject>: Sendable {
-  private(set) var objects: TreeDictionary<Object.ID, Object> = [:]
+  /// A change copies up to 32 neighbours on each level of the tree: a reference to each, and not all its fields.
+  package final class Row: Sendable, Equatable {
+    let object: Object
+
+    init(_ object: Object) { self.object = object }
+
+    package static func == (left: Row, right: Row) -> Bool { left.object == right.object }
+  }
+
+  private var rows: TreeDictionary<Object.ID, Row> = [:]
   private var names: TreeDictionary<String, Object.ID> = [:]
 
-  package subscript(id: Object.ID) -> Object? { objects[id] }
+  package subscript(id: Object.ID) -> Object? { rows[id]?.object }
 
-  package func named(_ name: String) -> Object? { names[name.lowercased()].flatMap { objects[$0] } }
+  package func named(_ name: String) -> Object? { names[name.lowercased()].flatMap { self[$0] } }
 
   /// The id of the object that keeps `object` from being stored because it has the same unique name.
   func nameOwner(blocking object: Object) -> Object.ID? {
@@ -23,17 +32,32 @@ package struct StoreTable<Object: StoreObject>: Sendable {
   }
 
   mutating func set(_ object: Object) {
-    let old = objects.updateValue(object, forKey: object.id)
+    let old = rows.updateValue(Row(object), forKey: object.id)?.object
     if let old, old.uniqueName != object.uniqueName { releaseName(of: old) }
     if let name = object.uniqueName, old?.uniqueName != name { names[name] = object.id }
   }
 
   mutating func remove(_ id: Object.ID) {
-    if let old = objects.removeValue(forKey: id) { releaseName(of: old) }
+    if let old = rows.removeValue(forKey: id)?.object { releaseName(of: old) }
   }
+}
+
+/// The objects, in no particular order.
+extension StoreTable: Collection {
+  package typealias Index = TreeDictionary<Object.ID, Row>.Index
+
+  package var startIndex: Index { rows.startIndex }
+  package var endIndex: Index { rows.endIndex }
+  package var count: Int { rows.count }
+
+  package subscript(position: Index) -> Object { rows[position].value.object }
+
+  package func index(after position: Index) -> Index { rows.index(after: position) }
+
+  package func makeIterator() -> some IteratorProtocol<Object> { rows.lazy.map { $0.value.object }.makeIterator() }
 }
 
 extension StoreTable: Equatable {
   /// The name index follows from the objects.
-  package static func == (left: Self, right: Self) -> Bool { left.objects == right.objects }
+  package static func == (left: Self, right: Self) -> Bool { left.rows == right.rows }
 }

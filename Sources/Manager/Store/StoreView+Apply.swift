@@ -28,7 +28,9 @@ extension StoreView {
       if let change = key.kind.objectType.drop(key.id, from: &self) { changes.append(change) }
     }
     for case .put(let object, _) in command.changes { changes.append(try object.store(in: &self, at: command.proposedAt)) }
-    while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) { changes.append(change) }
+    while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) {
+      changes.append(change)
+    }
     return changes
   }
 

@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 import Raft
 import SwiftProtobuf
 import WarrenAPI
@@ -9,7 +8,7 @@ extension StoreView {
   private static let format: UInt32 = 1
 
   func encodeSnapshot() throws -> [UInt8] {
-    func sorted<Object: StoreObject>(_ table: StoreTable<Object>) -> [Object] { table.objects.values.sorted { $0.id < $1.id } }
+    func sorted<Object: StoreObject>(_ table: StoreTable<Object>) -> [Object] { table.sorted { $0.id < $1.id } }
     var message = Warren_V1_StoreSnapshot()
     try message.merge(serializedBytes: unknown.bytes)
     message.format = Self.format

@@ -1,5 +1,4 @@
 package import ClusterModel
-package import HashTreeCollections
 package import Raft
 
 /// All of the cluster's state as it was after one log entry: a value that is cheap to copy and never changes under its reader.
@@ -28,32 +27,32 @@ package struct StoreView: Sendable, Equatable {
 /// Reading. Collections of objects are in no particular order.
 extension StoreView {
   /// Nil before `warren cluster init` has stored it.
-  package var cluster: Cluster? { clusterTable.objects.values.first }
+  package var cluster: Cluster? { clusterTable.first }
 
   package func node(_ id: NodeID) -> ClusterNode? { nodeTable[id] }
-  package var nodes: TreeDictionary<NodeID, ClusterNode>.Values { nodeTable.objects.values }
+  package var nodes: StoreTable<ClusterNode> { nodeTable }
 
   package func service(_ id: ServiceID) -> ClusterService? { serviceTable[id] }
   /// Without regard to case.
   package func service(named name: String) -> ClusterService? { serviceTable.named(name) }
-  package var services: TreeDictionary<ServiceID, ClusterService>.Values { serviceTable.objects.values }
+  package var services: StoreTable<ClusterService> { serviceTable }
 
   package func task(_ id: TaskID) -> ClusterTask? { taskTable[id] }
-  package var tasks: TreeDictionary<TaskID, ClusterTask>.Values { taskTable.objects.values }
+  package var tasks: StoreTable<ClusterTask> { taskTable }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksByService[id].compactMap { taskTable[$0] } }
   /// Every task placed on the node, whatever its state.
   package func tasks(onNode id: NodeID) -> [ClusterTask] { tasksByNode[id].compactMap { taskTable[$0] } }
 
   package func token(_ id: Identifier<JoinToken>) -> JoinToken? { tokenTable[id] }
-  package var tokens: TreeDictionary<Identifier<JoinToken>, JoinToken>.Values { tokenTable.objects.values }
+  package var tokens: StoreTable<JoinToken> { tokenTable }
 
   package func secret(_ id: Identifier<ClusterSecret>) -> ClusterSecret? { secretTable[id] }
   package func secret(named name: String) -> ClusterSecret? { secretTable.named(name) }
-  package var secrets: TreeDictionary<Identifier<ClusterSecret>, ClusterSecret>.Values { secretTable.objects.values }
+  package var secrets: StoreTable<ClusterSecret> { secretTable }
 
   package func volume(_ id: Identifier<ClusterVolume>) -> ClusterVolume? { volumeTable[id] }
   package func volume(named name: String) -> ClusterVolume? { volumeTable.named(name) }
-  package var volumes: TreeDictionary<Identifier<ClusterVolume>, ClusterVolume>.Values { volumeTable.objects.values }
+  package var volumes: StoreTable<ClusterVolume> { volumeTable }
 
   /// The outcome of an earlier request with this id, if it is young or among the newest: see `requestLimit`.
   package func request(_ id: Identifier<RequestRecord>) -> RequestRecord? { requestTable[id] }

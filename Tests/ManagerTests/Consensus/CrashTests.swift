@@ -1,7 +1,6 @@
 import ClusterModel
 import Foundation
 import Glibc
-import HashTreeCollections
 import RaftStorage
 import TestKit
 import Testing

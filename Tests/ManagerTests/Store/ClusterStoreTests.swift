@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 import NIOConcurrencyHelpers
 import Raft
 import Testing
@@ -252,7 +251,7 @@ struct ClusterStoreTests {
         }
       }
     }
-    #expect(store.view.requestTable.objects.count == StoreView.requestLimit)
+    #expect(store.view.requestTable.count == StoreView.requestLimit)
     #expect(store.view.request("r4999") != nil)
     #expect(store.view.request("r904") != nil)
     #expect(store.view.request("r903") == nil)
@@ -274,11 +273,11 @@ struct ClusterStoreTests {
     }
     try remember(0..<5_000, at: .epoch)
     try remember(5_000..<6_000, at: .epoch + StoreView.requestAge)
-    #expect(view.requestTable.objects.count == 6_000, "a client may still ask again")
+    #expect(view.requestTable.count == 6_000, "a client may still ask again")
     try remember(6_000..<6_001, at: .epoch + StoreView.requestAge + .nanoseconds(1))
-    #expect(view.requestTable.objects.count == StoreView.requestLimit, "nobody asks again by now")
+    #expect(view.requestTable.count == StoreView.requestLimit, "nobody asks again by now")
     try remember(10_000..<30_000, at: .epoch + StoreView.requestAge + .nanoseconds(1))
-    #expect(view.requestTable.objects.count == StoreView.youngRequestLimit, "memory is bounded")
+    #expect(view.requestTable.count == StoreView.youngRequestLimit, "memory is bounded")
     #expect(view.request("r29999") != nil && view.request("r13615") == nil)
   }
 }

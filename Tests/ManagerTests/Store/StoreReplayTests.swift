@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 import Raft
 import RaftStorage
 import SwiftProtobuf

@@ -1,5 +1,4 @@
 import ClusterModel
-import HashTreeCollections
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
