@@ -26,6 +26,8 @@ if [ ${#scenarios[@]} = 0 ]; then
     if wait "${pids[half]}"; then order+=("$outputs/$half"); else failures+=("$outputs/$half"); fi
   done
   cat "${order[@]}" "${failures[@]}" </dev/null
+  # Once more, for who sees only the end.
+  grep -hE '^(  FAIL |        \| )' "${failures[@]}" </dev/null || true
   rm -rf "$outputs"
   exit $((${#failures[@]} > 0))
 fi
