@@ -16,6 +16,8 @@ let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .rele
 let linking = [
   "-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs", "-L", "\(Context.packageDirectory)/.build/link",
 ]
+// docs/adr/0010-conformance-index.md
+let conformanceIndex = ["", "Common", "WithExecutionContext"].flatMap { ["-Xlinker", "--wrap=swift_conformsToProtocol\($0)"] }
 
 extension Target.Dependency {
   static let argumentParser = product(name: "ArgumentParser", package: "swift-argument-parser")
@@ -99,6 +101,7 @@ let package = Package(
 
     // L1: one outside thing each.
     library("ChildInput", [.subprocess, .systemPackage]),
+    .target(name: "CConformanceIndex"),
     .target(name: "CLinux"),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
     library(
@@ -157,8 +160,8 @@ let package = Package(
     library(
       "WarrenCommands",
       [
-        "CLinux", "ClusterModel", "ClusterTLS", "Containerd", "HostNetwork", "Manager", "OCI", "Raft", "RaftStorage", "RaftTransport",
-        "ClusterSecurity",
+        "CConformanceIndex", "CLinux", "ClusterModel", "ClusterTLS", "Containerd", "HostNetwork", "Manager", "OCI", "Raft", "RaftStorage",
+        "RaftTransport", "ClusterSecurity",
         "WarrenAPI", "Worker", .argumentParser,
         .coreMetrics, .crypto,
         .grpc,
@@ -167,7 +170,7 @@ let package = Package(
       small),
     .executableTarget(
       name: "warren", dependencies: ["Containerd", "WarrenCommands"], swiftSettings: settings,
-      linkerSettings: [.unsafeFlags(linking, .when(platforms: [.linux], configuration: .release))]),
+      linkerSettings: [.unsafeFlags(linking + conformanceIndex, .when(platforms: [.linux], configuration: .release))]),
     .executableTarget(name: "raft-script", dependencies: ["Raft"], swiftSettings: settings),
     .executableTarget(name: "raft-sim", dependencies: ["RaftSimulator", "SimulationEngine"], swiftSettings: settings),
     .executableTarget(name: "rollout-sim", dependencies: ["RolloutSimulator", "SimulationEngine"], swiftSettings: settings),
@@ -214,7 +217,7 @@ let package = Package(
         "Manager", "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport", "ClusterSecurity",
         "WarrenAPI", "TestKit", "Worker",
         "warren-bench",
-        .collections, .crypto, .grpc, .grpcTransport, .lifecycle,
+        .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),
     tests("WorkerTests", ["Worker", "ClusterModel", "TestKit", .grdb, .logging, .nioConcurrency]),

@@ -22,6 +22,9 @@ test/lima/check-template
 step "format"
 scripts/lint.sh
 
+step "the index of conformances against the runtime"
+test/conformance-index/run.sh
+
 step "build (warnings are errors)"
 read -ra flags <<<"${BUILD_FLAGS:-}"
 scripts/swift.sh build --product warren "${flags[@]}"

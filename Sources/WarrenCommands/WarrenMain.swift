@@ -1,4 +1,5 @@
 import ArgumentParser
+import CConformanceIndex
 import Glibc
 import NIOCore
 import Synchronization
@@ -10,7 +11,10 @@ package enum WarrenMain {
     // last. Nothing is left to be flushed.
     // A reader that went away ends no work: see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
-    if EarlyConnection.asksManager(arguments) { NIOSingletons.groupLoopCountSuggestion = 1 }
+    if EarlyConnection.asksManager(arguments) {
+      NIOSingletons.groupLoopCountSuggestion = 1
+      conformance_index_build()
+    }
     do {
       let connection = EarlyConnection(arguments)
       var command = try await parse(arguments)
