@@ -89,7 +89,8 @@ swarm_creating() { echo "docker service create --name $1 --replicas $2 --detach 
 swarm_scale() { on h1 docker service scale --detach "$1=$2" >/dev/null; }
 swarm_delete() { on h1 docker service rm "$1" >/dev/null; }
 swarm_pid() { on "$1" cat /run/docker.pid; }
-swarm_forget_image() { on "$1" sh -c "docker container prune -f; docker image rm -f $IMAGE" >/dev/null; }
+# All of them: Swarm pulls by digest, so that the image does not have its name.
+swarm_forget_image() { on "$1" docker system prune --all --force >/dev/null; }
 swarm_fetch_image() { on "$1" docker pull -q "$IMAGE" >/dev/null; }
 
 # The daemon, from the outside.
@@ -231,7 +232,7 @@ next
 CURL
     done | sed '$d' >"$FLEET/curl"
     began=$(now_ms)
-    on "$1" curl --parallel --parallel-max "$callers" -K "$FLEET/curl"
+    on "$1" curl --no-progress-meter --parallel --parallel-max "$callers" -K "$FLEET/curl"
     echo "$callers callers: $((500000 / ($(now_ms) - began))) creations a second"
   done
 }
@@ -277,9 +278,10 @@ for peer in warren ${DOCKERD:+swarm}; do
   if wants cli; then measure_cli; fi
   if wants kill; then measure_loss kill "leader kill -9, until a service is created elsewhere"; fi
   if wants cut; then measure_loss cut "leader cut off silently, the same"; fi
-  if wants term && [ "$peer" = warren ]; then measure_term; fi
   if wants power; then measure_power "worker without power, its tasks run elsewhere"; fi
   if wants api; then measure_api; fi
+  # Last: it leaves thousands of services, which Swarm would not have.
+  if wants term && [ "$peer" = warren ]; then measure_term; fi
   fleet_down
   kill "$registry" && registry=
 done
