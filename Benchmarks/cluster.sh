@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # cluster.sh WARREN BENCH [DOCKERD]: three managers and two workers, each on a machine of its own (test/e2e/fleet.sh) with real containerd.
-# With DOCKERD, Docker Swarm does the same on the same machines, after Warren. Needs root, docker-registry and skopeo; for Swarm the docker
-# command. TRIALS (10) of each, of which medians are printed (and the 99th percentile, that is of so few the longest); PARTS chooses.
+# With DOCKERD, Docker Swarm does the same on the same machines, after Warren. Needs root, docker-registry, skopeo and python3-grpcio;
+# for Swarm the docker command.
+# TRIALS (10) of each, of which medians are printed (and the 99th percentile, that is of so few the longest); PARTS chooses.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
 WARREN=$(readlink -f "$1") BENCH=$(readlink -f "$2") DOCKERD=${3:+$(readlink -f "$3")}
@@ -55,6 +56,7 @@ warren_up() {
 warren_healthy() {
   [ "$(on "${1:-h1}" "$WARREN" cluster info | grep -c 'Suffrage: Voter')" = 3 ] && [ "$(on h1 "$WARREN" node list | grep -c ready)" = 5 ]
 }
+warren_socket() { echo /run/warren/warren.sock; }
 warren_resume() { warren_daemon "$1" resumed start; }
 warren_leader() { on "$1" "$WARREN" cluster info | awk '/Leader ID:/ { print $3 }'; }
 warren_creating() { echo "$WARREN service create $1 --image $IMAGE --replicas $2 --detach --stop-timeout 0s"; }
@@ -83,6 +85,7 @@ swarm_up() {
   eventually 60 swarm_healthy
 }
 swarm_healthy() { [ "$(on "${1:-h1}" docker node ls --format '{{.Status}} {{.ManagerStatus}}' | grep -cE '^Ready (Leader|Reachable)$|^Ready $')" = 5 ]; }
+swarm_socket() { echo /run/docker.sock; }
 swarm_resume() { swarm_daemon "$1"; }
 swarm_leader() { on "$1" docker node ls --format '{{.Hostname}} {{.ManagerStatus}}' | awk '$2 == "Leader" { print $1 }'; }
 swarm_creating() { echo "docker service create --name $1 --replicas $2 --detach --stop-grace-period 0s $IMAGE"; }
@@ -137,14 +140,16 @@ measure_scale() {
   stands "scale 2 to 20, all running" "${facts[@]}"
 }
 measure_cli() {
-  local at_a_time began number
-  for at_a_time in 1 4; do
+  local trial began number rates=()
+  for trial in $(seq "$TRIALS"); do
     began=$(now_ms)
     # shellcheck disable=SC2046 # words of a command
-    seq 100 | on h1 xargs -P "$at_a_time" -I '{}' $("${peer}_creating" 'cli-{}' 0) >/dev/null
-    echo "$peer: services a second by the command, one process each, $at_a_time at a time:  $((100000 / ($(now_ms) - began)))"
-    for number in $(seq 100); do "${peer}_delete" "cli-$number"; done
+    seq 100 | on h1 xargs -I '{}' $("${peer}_creating" "cli-$trial-{}" 0) >/dev/null
+    rates+=($((100000 / ($(now_ms) - began))))
+    for number in $(seq 100); do "${peer}_delete" "cli-$trial-$number"; done
   done
+  printf '%s\n' "${rates[@]}" | sort -n | awk -v what="$peer: services created by one command after the other" \
+    '{ v[NR] = $1 } END { printf "%s: median %d a second, %d to %d (%d)\n", what, v[int((NR + 1) / 2)], v[1], v[NR], NR }'
 }
 measure_loss() {
   local way=$1 what=$2 trial leader survivor facts=()
@@ -210,32 +215,10 @@ measure_idle() {
 measure_api() {
   local leader
   leader=$("${peer}_leader" h1)
-  echo "$peer: API of the leader" && "measure_${peer}_api" "$leader"
-  echo "$peer: API of a follower" && "measure_${peer}_api" "$(other_than "$leader")"
+  echo "$peer: services created over the API of the leader" && creations_on "$leader"
+  echo "$peer: the same of a follower" && creations_on "$(other_than "$leader")"
 }
-measure_warren_api() { on "$1" "$BENCH" api --daemon "$(warren_pid "$1")" --services 500; }
-# One process of curl that keeps its connections, as the callers of Warren's API do.
-measure_swarm_api() {
-  local callers number began
-  for callers in 1 16; do
-    for number in $(seq 500); do
-      cat <<CURL
-unix-socket = /run/docker.sock
-url = "http://d/v1.41/services/create"
-silent
-show-error
-header = "Content-Type: application/json"
-output = /dev/null
-fail
-data = "{\"Name\":\"api-$1-$callers-$number\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"$IMAGE\"}},\"Mode\":{\"Replicated\":{\"Replicas\":0}}}"
-next
-CURL
-    done | sed '$d' >"$FLEET/curl"
-    began=$(now_ms)
-    on "$1" curl --no-progress-meter --parallel --parallel-max "$callers" -K "$FLEET/curl"
-    echo "$callers callers: $((500000 / ($(now_ms) - began))) creations a second"
-  done
-}
+creations_on() { on "$1" "$E2E/../../Benchmarks/creations.py" "$peer" "$("${peer}_socket")" "$IMAGE" "$TRIALS"; }
 measure_placement() {
   local leader host
   # Only the simulated workers get tasks.
