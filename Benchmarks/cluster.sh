@@ -21,8 +21,18 @@ MANAGERS="h1 h2 h3" WORKERS="h4 h5"
 IMAGE=10.250.0.1:5000/web:demo
 
 other_than() { local other; for other in $MANAGERS; do [ "$other" = "$1" ] || { echo "$other" && return; }; done; }
-servers_on() { on "$1" pgrep -xc httpd || true; }
-until_servers() { until [ $(($(servers_on h4) + $(servers_on h5))) = "$1" ]; do sleep 0.005; done; }
+# has_servers COUNT HOST...: by the shell alone. To start programs for each look would take one of two cores from what is measured.
+has_servers() {
+  local host first file name count=0
+  for host in "${@:2}"; do
+    read -r first <"$FLEET/$FABRIC-$host/pid"
+    for file in "/proc/$first/root/proc/"[0-9]*/comm; do
+      if read -r name <"$file" && [ "$name" = httpd ]; then count=$((count + 1)); fi
+    done 2>/dev/null
+  done
+  [ $count = "$1" ]
+}
+until_servers() { until has_servers "$1" h4 h5; do sleep 0.02; done; }
 # stands WHAT FACTS...: milliseconds of the trials.
 stands() {
   local what=$1
@@ -185,7 +195,7 @@ measure_power() {
     sleep 3
     began=$(now_ms)
     fleet_power_off "$victim"
-    until [ "$(servers_on "$other")" = 4 ]; do sleep 0.02; done
+    until has_servers 4 "$other"; do sleep 0.02; done
     facts+=($(($(now_ms) - began)))
     fleet_boot "$victim"
     "${peer}_resume" "$victim"
