@@ -163,6 +163,17 @@ import Testing
     #expect(Oracle.leaders(["h1": log(1, 3), "h2": log(2, 3)]).map(\.evidence) == ["term=3: h1, h2"])
   }
 
+  @Test func aDaemonThatEndedByItselfIsFoundThoughItRunsAgain() {
+    func found(_ machine: String, _ status: Int) -> [String] {
+      Oracle.endings([machine: "last words\nended with \(status)\nlog.opened\n"], spare: "h6").map(\.evidence)
+    }
+    #expect(found("h1", 137).isEmpty)
+    #expect(found("h1", 132) == ["h1:\nlast words\nended with 132"])
+    #expect(found("h1", 0).count == 1)
+    #expect(found("h6", 3).isEmpty)
+    #expect(found("h6", 139).count == 1)
+  }
+
   @Test func aContainerThatWasTouchedIsFound() {
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 10", "b 11"]).isEmpty)
     #expect(Oracle.untouched(before: ["a 10"], after: ["a 12"]).count == 1)

@@ -62,6 +62,20 @@ enum Oracle {
     }
   }
 
+  /// A fault ends a daemon with SIGKILL. Only the one that joins and goes may also exit: when it is not taken in, and when it has gone.
+  /// - Parameter logs: each machine's log by its name, with a line `ended with STATUS` for each end; above 128 a status is that of a signal.
+  static func endings(_ logs: [String: String], spare: String) -> [Violation] {
+    let killed = 128 + 9
+    return logs.sorted { $0.key < $1.key }.flatMap { machine, log in
+      let lines = log.split(separator: "\n")
+      return lines.indices.compactMap { index -> Violation? in
+        guard lines[index].hasPrefix("ended with "), let status = Int(lines[index].trimmingPrefix("ended with ")) else { return nil }
+        if status == killed || (machine == spare && status < 128) { return nil }
+        return Violation(promise: "no daemon ends by itself", evidence: "\(machine):\n\(lines[...index].suffix(10).joined(separator: "\n"))")
+      }
+    }
+  }
+
   /// - Parameters: containers on machines that no fault touched, `NAME PROCESS`.
   static func untouched(before: [String], after: [String]) -> [Violation] {
     if before.isEmpty { return [Violation(promise: "containers that no fault touched run on", evidence: "none was running before")] }

@@ -3,7 +3,7 @@
 # and goes; for each seed, SECONDS of faults while clients call all managers; then an oracle judges what was seen (docs/testing/faults.md).
 # DIRECTORY has the built programs warren and warren-faults. What a failed run left is kept.
 #
-#   log/NAME.log                  of each machine's daemon
+#   log/NAME.log                  of each machine's daemon, and `ended with STATUS` whenever it ended
 #   SEED/plan, SEED/timeline      which faults were to happen when, and which machine they happened to
 #   SEED/history.json             what clients asked and were told
 #   SEED/untouched.{before,after} containers on the machine that no fault touches, with their processes
@@ -58,9 +58,12 @@ boot() {
   # Callers reach a manager over its socket, from outside its machine.
   ln -sfn "/proc/$(cat "$FLEET/$FABRIC-$1/pid")/root/run/warren/warren.sock" "$FLEET/$1.sock"
 }
+# Runs a daemon and adds to its log how it ended: the next fault would start one again that had crashed, and nobody would know.
+# shellcheck disable=SC2016 # for that shell
+watched=(sh -c '"$@"; status=$?; echo "ended with $status" >&2; exit $status' sh "$WARREN")
 # As a child of the machine's first process: nsenter stops itself when its child is stopped, and a machine whose process it then does not reap
 # does not end.
-launches() { on "$1" setsid --fork "$WARREN" "${@:2}" </dev/null >>"$log/$1.out" 2>>"$log/$1.log"; }
+launches() { on "$1" setsid --fork "${watched[@]}" "${@:2}" </dev/null >>"$log/$1.out" 2>>"$log/$1.log"; }
 
 # joins KIND: the spare machine, again and again until it is taken in.
 joins() {
@@ -72,7 +75,7 @@ joins() {
   esac
   : >"$log/$spare.out"
   until has_joined || [ ! -d "$RUN" ]; do
-    on "$spare" setsid "$WARREN" "${arguments[@]}" --token "$token" --node-id "$spare" </dev/null >>"$log/$spare.out" 2>>"$log/$spare.log" || sleep 0.5
+    on "$spare" setsid "${watched[@]}" "${arguments[@]}" --token "$token" --node-id "$spare" </dev/null >>"$log/$spare.out" 2>>"$log/$spare.log" || sleep 0.5
   done &
   disown
   if [ "$role" = worker ]; then (eventually 30 load_image "$spare" >/dev/null || true) & disown; fi
