@@ -119,12 +119,14 @@ import Testing
     for manager in managers.prefix(2) {
       let ended = manager.end()
       #expect(ended.code == 1 && ended.log.contains("restored without this manager"), "\(ended.log)")
+      try manager.relaunch(["start"])
+      #expect(manager.end().code == 3, "systemd would start it again and again")
     }
     #expect(try await services(at: managers[2]) == ["after", "before"])
     let fenced = try await WarrenProcess.run(["cluster", "recover", "--data-dir", managers[0].directory + "/data", "--yes"])
-    #expect(fenced.code == 1 && fenced.errors.contains("must not take part"), "\(fenced.errors)")
+    #expect(fenced.code == 3 && fenced.errors.contains("must not take part"), "\(fenced.errors)")
     let anew = try await WarrenProcess.run(["manager", "rejoin", "--data-dir", managers[1].directory + "/data"])
-    #expect(anew.code == 1 && anew.errors.contains("must not take part"), "\(anew.errors)")
+    #expect(anew.code == 3 && anew.errors.contains("must not take part"), "\(anew.errors)")
 
     // The machine is used again, under its old name.
     let rejoined = try await joined("m1", to: managers[2], directory: managers[0].directory)

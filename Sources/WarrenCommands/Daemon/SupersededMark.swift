@@ -12,10 +12,10 @@ struct SupersededMark {
 
   init(_ dataDirectory: String) { self.dataDirectory = dataDirectory }
 
-  /// - Throws: `failedPrecondition` when it is there.
+  /// - Throws: `notFound` when it is there, as of a directory without a node: after that exit code the systemd unit does not try again.
   func check() throws(WarrenError) {
     guard let bytes = try file.read() else { return }
-    throw error(by: String(decoding: bytes, as: UTF8.self))
+    throw WarrenError(.notFound, error(by: String(decoding: bytes, as: UTF8.self)).message)
   }
 
   /// Durable when this returns.
