@@ -145,9 +145,10 @@ extension RaftMember {
     }
 
     /// It takes less time to apply what waits than to wake a thread for it, and a single caller waits at most, so that nothing would go on
-    /// meanwhile. Only commands: a change of members waits for the disk.
+    /// meanwhile. Only commands: a change of members waits for the disk. At a leader the caller must be its own: the message that tells another
+    /// member of the commit would wait for the thread that applies.
     var isBriefToApply: Bool {
-      proposals.count <= 1
+      (node.isLeader ? proposals.count == 1 : proposals.count <= 1)
         && applies.allSatisfy { job in
           guard case .entries(let entries, _) = job else { return false }
           return entries.count <= 4 && entries.payloadSize <= 16 << 10 && entries.allSatisfy { $0.kind == .command }
