@@ -50,7 +50,7 @@ extension RaftMember {
     // It may have led alone, and does not any more.
     if !state.isTicking { state.answers.append { self.startTicking() } }
     if soft.leader == .none { return }
-    state.campaignAt = nil
+    state.campaign = nil
     askAgain(&state)
   }
 

@@ -116,8 +116,8 @@ extension RaftMember {
     var lost: Set<MemberID> = []
     var rollCalls: [RollCall] = []
     var names: [MemberID: String] = [:]
-    /// The leader's process is gone: an election begins then.
-    var campaignAt: UInt64?
+    /// The process of the leader of this term is gone: an election begins at this tick.
+    var campaign: (after: Term, at: UInt64)?
 
     /// The disk had no room: nothing is written, and no message is taken, until it has.
     var isDiskFull = false

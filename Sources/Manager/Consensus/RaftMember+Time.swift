@@ -53,10 +53,7 @@ extension RaftMember {
       for (member, refusal) in state.refusals where refusal.until == state.now && state.outgoing[member] == nil {
         state.node.reportSnapshot(member, succeeded: false)
       }
-      if let due = state.campaignAt, state.now >= due {
-        state.campaignAt = nil
-        if state.node.softState.leader == .none { state.node.campaign() }
-      }
+      campaignIfDue(&state)
       if state.now.isMultiple(of: 5) { sendAgain(&state) }
       // Whoever joins may need the snapshot that found no room, and a quiet cluster writes nothing after which it would be taken again.
       if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
@@ -94,7 +91,16 @@ extension RaftMember {
       guard state.node.softState.leader == member, state.end == nil else { return }
       logger.notice("raft.leader.lost", metadata: ["leader": "\(member)", "term": "\(state.node.hardState.term)"])
       state.node.forgetLeader()
-      state.campaignAt = state.now + UInt64.random(in: 0...UInt64(timing.hintJitterTicks))
+      state.campaign = (state.node.hardState.term, state.now + UInt64.random(in: 0...UInt64(timing.hintJitterTicks)))
     }
+  }
+
+  private func campaignIfDue(_ state: inout State) {
+    guard let campaign = state.campaign, state.now >= campaign.at else { return }
+    state.campaign = nil
+    // Who got its vote meanwhile is about to lead. A higher term would unseat that one, whose log is the longer one by then: nobody would
+    // lead for an election timeout.
+    let hasVoted = state.node.hardState.term > campaign.after && state.node.hardState.vote != .none
+    if state.node.softState.leader == .none, !hasVoted { state.node.campaign() }
   }
 }
