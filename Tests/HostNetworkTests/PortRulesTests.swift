@@ -20,6 +20,7 @@ import Testing
       PublishedTask(address: "10.88.0.3", ports: [port]), PublishedTask(address: "10.88.0.2", ports: [port]),
     ])
     #expect(script.contains("    tcp dport 8080 dnat ip to numgen inc mod 2 map { 0 : 10.88.0.2 . 80, 1 : 10.88.0.3 . 80 }\n"))
+    #expect(script.contains(" . 80 }\n    tcp dport 8080 dnat ip to 10.88.0.2:80\n"), "for the moment in which the map is replaced")
   }
 
   @Test func anAddressComesBeforeTheWildcardOfTheSamePort() throws {

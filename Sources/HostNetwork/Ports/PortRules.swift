@@ -87,23 +87,28 @@ package struct PortRules: Sendable {
     var port: UInt16
   }
 
-  /// One rule per listening address, most specific address first.
+  /// Two rules per listening address, most specific address first.
+  ///
+  /// The second is for a packet that is in the rules at the moment when they are replaced: it goes on through the old ones, finds their map
+  /// empty, and its connection would be refused.
   private func publishRules(_ tasks: [PublishedTask]) -> [String] {
-    var targets: [Listener: [String]] = [:]
+    var targets: [Listener: [(address: String, port: UInt16)]] = [:]
     for task in tasks {
       for port in task.ports {
         let ip = port.hostIP == "0.0.0.0" || port.hostIP == "::" ? "" : port.hostIP
-        targets[Listener(ip: ip, transport: port.transport, port: port.hostPort), default: []].append("\(task.address) . \(port.containerPort)")
+        targets[Listener(ip: ip, transport: port.transport, port: port.hostPort), default: []].append((task.address, port.containerPort))
       }
     }
     let order = targets.keys.sorted {
       ($0.ip.isEmpty ? 1 : 0, $0.ip, $0.transport.rawValue, $0.port) < ($1.ip.isEmpty ? 1 : 0, $1.ip, $1.transport.rawValue, $1.port)
     }
-    return order.map { listener in
+    return order.flatMap { listener in
       let protocolName = listener.transport == .tcp ? "tcp" : "udp"
       let address = listener.ip.isEmpty ? "" : "ip daddr \(listener.ip) "
-      let choices = (targets[listener] ?? []).sorted().enumerated().map { "\($0) : \($1)" }
-      return "\(address)\(protocolName) dport \(listener.port) dnat ip to numgen inc mod \(choices.count) map { \(choices.joined(separator: ", ")) }"
+      let rule = "\(address)\(protocolName) dport \(listener.port) dnat ip to"
+      let choices = (targets[listener] ?? []).sorted(by: <)
+      let map = choices.enumerated().map { "\($0) : \($1.address) . \($1.port)" }.joined(separator: ", ")
+      return ["\(rule) numgen inc mod \(choices.count) map { \(map) }"] + choices.prefix(1).map { "\(rule) \($0.address):\($0.port)" }
     }
   }
 }

@@ -93,6 +93,31 @@ import Testing
     }
   }
 
+  @Test func noConnectionIsRefusedWhileTheRulesAreReplaced() async throws {
+    try await TestNetwork.with(30) { network in
+      try await network.serving(["a"]) { addresses in
+        try await network.node.publish("a", address: try #require(addresses["a"]), ports: [PublishedPort(hostPort: 18600, containerPort: 80)])
+        let over = "\(network.node.configuration.stateDirectory)/over"
+        let client = """
+          import os, socket, struct
+          answers = set()
+          while not os.path.exists('\(over)'):
+            with socket.socket() as s:
+              s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+              error = s.connect_ex(('127.0.0.1', 18600))
+              answers.add(os.strerror(error) if error else s.recv(1).decode())
+          print(*answers, sep=', ')
+          """
+        async let answers = Tool.check("python3", ["-c", client])
+        // About one change in a hundred meets a packet that is in the old rules.
+        for _ in 1...600 { try await network.node.publish("b", address: "10.254.30.99", ports: [PublishedPort(hostPort: 18601, containerPort: 80)]) }
+        try Data().write(to: URL(filePath: over))
+        let seen = try await answers.trimmed
+        #expect(seen == "a")
+      }
+    }
+  }
+
   /// A UDP client that keeps its port and never pauses is a flow the kernel would keep leading to the first container.
   @Test func aUDPClientFollowsTheTask() async throws {
     try await withNetwork(4) { network in
