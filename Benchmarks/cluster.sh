@@ -98,7 +98,8 @@ swarm_healthy() { [ "$(on "${1:-h1}" docker node ls --format '{{.Status}} {{.Man
 swarm_socket() { echo /run/docker.sock; }
 swarm_resume() { swarm_daemon "$1"; }
 swarm_leader() { on "$1" docker node ls --format '{{.Hostname}} {{.ManagerStatus}}' | awk '$2 == "Leader" { print $1 }'; }
-swarm_creating() { echo "docker service create --name $1 --replicas $2 --detach --stop-grace-period 0s $IMAGE"; }
+# Without replicas Warren asks no registry, so neither does Swarm.
+swarm_creating() { echo "docker service create --name $1 --replicas $2 --no-resolve-image=$(($2 == 0)) --detach --stop-grace-period 0s $IMAGE"; }
 swarm_scale() { on h1 docker service scale --detach "$1=$2" >/dev/null; }
 swarm_delete() { on h1 docker service rm "$1" >/dev/null; }
 swarm_pid() { on "$1" cat /run/docker.pid; }
