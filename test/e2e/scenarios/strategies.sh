@@ -3,7 +3,7 @@
 # Blue-green and canary: which version answers at each step, that no request fails on the way, and that the daemon may be killed at any of them.
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
-answer() { in_machine curl -sf -m 2 http://127.0.0.1:8088/version || echo failed; }
+answer() { in_machine curl -sf -m 2 http://127.0.0.1:8088/version || echo "failed with $? at $(date +%T.%N)"; }
 # answers_are VERSIONS: what twelve requests in a row are answered with.
 answers_are() { equal "$(for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do answer; done | sort -u | xargs)" "$1"; }
 hammer() { while [ ! -e "$MACHINE/over" ]; do answer; done | sort | uniq -c >"$MACHINE/requests"; }
