@@ -173,6 +173,18 @@ import WarrenAPI
     #expect(process.errors.readToEnd().isEmpty)
   }
 
+  @Test(.timeLimit(.minutes(5))) func `Who watches the contexts sees one come`() async throws {
+    let home = try temporaryDirectory()
+    defer { try? FileManager.default.removeItem(atPath: home) }
+    let process = try WarrenProcess.start(["context", "list", "--watch"], environment: ["XDG_CONFIG_HOME": home])
+    #expect(try await onOwnThread { process.output.read() }.starts(with: "No contexts found".utf8))
+    try FileManager.default.createDirectory(atPath: "\(home)/warren/contexts", withIntermediateDirectories: true)
+    try Data().write(to: URL(filePath: "\(home)/warren/contexts/shop.json"))
+    #expect(String(decoding: try await onOwnThread { process.output.read() }, as: UTF8.self).contains("shop"))
+    process.output.close()
+    #expect(try await onOwnThread { process.wait() } == .code(0))
+  }
+
   @Test func `A change is finished though nobody reads what is printed`() async throws {
     let manager = try await ManagerProcess()
     let names = ["a", "b", "c"]

@@ -10,8 +10,11 @@ struct ContextList: AsyncParsableCommand {
     aliases: ["ls"])
 
   @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
 
-  func run() async throws {
+  func run() async throws { try await watching.poll(render) }
+
+  private func render() async throws -> String {
     let directory = try ContextDirectory()
     var rows: [ContextRow] = []
     for name in directory.names {
@@ -20,9 +23,7 @@ struct ContextList: AsyncParsableCommand {
         rows.append(ContextRow(name, isCurrent: isCurrent, problem: error))
       }
     }
-    Terminal.write(
-      try Output.render(
-        rows.map(\.payload), rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles))
+    return try Output.render(rows.map(\.payload), rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
   }
 }
 

@@ -9,13 +9,15 @@ struct ImageList: AsyncParsableCommand {
   @OptionGroup var place: ImageNodeOption
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    let images = try await options.withClient { client in
-      try await client.call { try await $0.listImages(.with { $0.nodeID = place.node ?? "" }, options: options.callOptions) }.images
+    try await options.withClient { client in
+      try await watching.poll {
+        let images = try await client.call { try await $0.listImages(.with { $0.nodeID = place.node ?? "" }, options: options.callOptions) }.images
+        return try Output.render(
+          images, rows: images.map(ImageRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+      }
     }
-    Terminal.write(
-      try Output.render(
-        images, rows: images.map(ImageRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles))
   }
 }

@@ -8,6 +8,15 @@ struct WatchOptions: ParsableArguments {
 
   /// Prints what `render` gives; with `--watch` again after each change to objects of these kinds.
   func show(_ client: WarrenClient, kinds: [Warren_V1_ObjectKind], render: () async throws -> String) async throws {
+    try await show(after: Self.changes(client, kinds: kinds), render)
+  }
+
+  /// The same for what no event tells of: it is looked at once a second.
+  func poll(_ render: () async throws -> String) async throws {
+    try await show(after: AsyncStream { try? await Task.sleep(for: .seconds(1)) }, render)
+  }
+
+  private func show(after wakeUps: @autoclosure () -> AsyncStream<Void>, _ render: () async throws -> String) async throws {
     guard watch else { return Terminal.write(try await render()) }
     Terminal.endWithReader()
     var shown = ""
@@ -18,7 +27,7 @@ struct WatchOptions: ParsableArguments {
       shown = text
     }
     try await redraw()
-    for await _ in Self.changes(client, kinds: kinds) { try await redraw() }
+    for await _ in wakeUps() { try await redraw() }
   }
 
   /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says so.
