@@ -68,6 +68,8 @@ struct NodeLoad {
 
 /// The load of every node.
 struct ClusterLoad {
+  typealias Preference = (failing: Int, ofService: Int, ofAll: Int, leaving: Int)
+
   /// What happened longer ago counts no more: a node on which many tasks failed is the last choice; one whose platform an image has no
   /// variant for is not tried, until somebody may have built one.
   static let failureMemory: Duration = .seconds(300)
@@ -127,11 +129,13 @@ struct ClusterLoad {
 
   /// Less is better. The task that goes when this one has come does not count, or an update would put all tasks on one node after the other; but for
   /// as long as there are two, another node that is as good is better.
-  func preference(_ position: Int, for task: ClusterTask) -> (Int, Int, Int, Int) {
-    let load = nodes[position]
-    let leaving = slots[Slot(task)] == position ? 1 : 0
-    let ofService = load.tasksByService[task.serviceID, default: 0] - leaving
-    return (load.isFailing(for: task.serviceID) ? 1 : 0, ofService, load.taskCount - leaving, leaving)
+  func preferences(_ positions: [Int], for task: ClusterTask) -> [Preference] {
+    let predecessor = slots[Slot(task)]
+    return positions.map { position in
+      let leaving = predecessor == position ? 1 : 0
+      let ofService = nodes[position].tasksByService[task.serviceID, default: 0] - leaving
+      return (nodes[position].isFailing(for: task.serviceID) ? 1 : 0, ofService, nodes[position].taskCount - leaving, leaving)
+    }
   }
 
   func position(of node: NodeID) -> Int? { positions[node] }

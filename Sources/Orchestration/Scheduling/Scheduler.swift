@@ -49,18 +49,19 @@ package enum Scheduler {
     let filters = filters(for: task, load)
     // A global service's task has its node already.
     let candidates = task.nodeID.map { load.position(of: $0).map { [$0] } ?? [] } ?? Array(load.nodes.indices)
-    var best: Int?
+    var best: (position: Int, preference: ClusterLoad.Preference)?
     var reasons: [Unfit] = []
-    for position in candidates {
+    // Why a node does not fit matters only when none does.
+    for (position, preference) in zip(candidates, load.preferences(candidates, for: task)) where best.map({ preference < $0.preference }) ?? true {
       let node = load.nodes[position]
       if let reason = filters.lazy.compactMap({ $0.check(node) }).first {
         reasons.append(reason)
-      } else if best.map({ load.preference(position, for: task) < load.preference($0, for: task) }) ?? true {
-        best = position
+      } else {
+        best = (position, preference)
       }
     }
     var task = task
-    if let best {
+    if let best = best?.position {
       task.nodeID = load.nodes[best].node.id
       task.status = TaskStatus(state: .assigned, since: now)
       load.place(task, at: best)
