@@ -4,50 +4,34 @@ package import Raft
 
 extension ClusterStore: ReplicatedStateMachine {
   package func apply(_ entries: [CommittedEntry]) throws -> [ApplyOutcome] {
-    var view = self.view
-    var events: [StoreEvent] = []
-    var outcomes: [ApplyOutcome] = []
-    outcomes.reserveCapacity(entries.count)
-    // What was understood is published even if a later entry cannot be.
-    defer { publish(view, events) }
-    for entry in entries {
-      let command = try StoreCommand(serialized: entry.command, index: entry.index)
-      do {
-        let changes = try view.apply(command, index: entry.index)
-        events.append(StoreEvent(index: entry.index, at: command.proposedAt, changes: changes))
-        // Workers may have their session with another manager.
-        outcomes.append(.accepted(isUrgent: changes.contains { $0.kind == .task }))
-      } catch {
-        outcomes.append(.rejected(error))
-      }
-      if events.count >= Self.eventsAtOnce {
-        publish(view, events)
-        events = []
+    try entries.map { entry in
+      let command = try state.withLockedValue { $0.proposed[entry.command] } ?? StoreCommand(serialized: entry.command, index: entry.index)
+      // In place: of a view that no reader has, nothing is copied. And under one lock with its event, so that a watch starting meanwhile has the
+      // event either in its view or in its stream.
+      return state.withLockedValue { state in
+        do throws(StoreRejection) {
+          let changes = try state.view.apply(command, index: entry.index)
+          publish(StoreEvent(index: entry.index, at: command.proposedAt, changes: changes), &state)
+          // Workers may have their session with another manager.
+          return .accepted(isUrgent: changes.contains { $0.kind == .task })
+        } catch {
+          return .rejected(error)
+        }
       }
     }
-    return outcomes
   }
 
-  /// Watches are told of so many at a time, and keep those that are of interest: a log that is replayed at a start has thousands.
-  static let eventsAtOnce = 64
-
-  /// View and events change hands under one lock, so that a watch starting meanwhile has an event either in its view or in its stream.
-  private func publish(_ view: StoreView, _ events: [StoreEvent]) {
-    state.withLockedValue { state in
-      state.view = view
-      if events.isEmpty { return }
-      if var census = state.census {
-        for event in events {
-          for change in event.changes {
-            census.note(change)
-            metrics.count(change)
-          }
-        }
-        if census != state.census { metrics.show(census) }
-        state.census = census
+  private func publish(_ event: StoreEvent, _ state: inout State) {
+    if let before = state.census {
+      var census = before
+      for change in event.changes {
+        census.note(change)
+        metrics.count(change)
       }
-      state.watches.removeAll { !($0.watch?.deliver(events) ?? false) }
+      metrics.show(census, since: before)
+      state.census = census
     }
+    state.watches.removeAll { !($0.watch?.deliver(event) ?? false) }
   }
 
   package func snapshot() -> @Sendable () throws -> [UInt8] {

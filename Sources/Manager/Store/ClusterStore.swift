@@ -11,6 +11,8 @@ package final class ClusterStore: Sendable {
     var log: (any ReplicatedLog)?
     /// Nil while the log is being replayed: what it tells of the past is not counted again.
     var census: StoreCensus?
+    /// What was read from the commands that are on their way through the log, so that it need not be read again when they come back.
+    var proposed: [[UInt8]: StoreCommand] = [:]
   }
 
   /// A reader that drops its watch ends it.
@@ -69,28 +71,33 @@ package final class ClusterStore: Sendable {
   private func attempt<Result>(
     in term: UInt64?, isolation: isolated (any Actor)? = #isolation, _ body: (inout StoreTransaction) throws -> Result
   ) async throws -> Result? {
-    let (view, attached) = state.withLockedValue { ($0.view, $0.log) }
-    var transaction = StoreTransaction(base: view)
-    var outcome = Swift.Result { try body(&transaction) }
-    var command = transaction.command(at: now())
+    let attached = state.withLockedValue { $0.log }
+    var (outcome, command, index) = decide(body)
     if let attached, mayBeBehind(outcome, command, in: term) {
       _ = try await attached.readBarrier()
-      let known = self.view
-      if known.index != view.index {
-        transaction = StoreTransaction(base: known)
-        outcome = Swift.Result { try body(&transaction) }
-        command = transaction.command(at: now())
-      }
+      if view.index != index { (outcome, command, index) = decide(body) }
     }
     let result = try outcome.get()
     if command.changes.isEmpty { return result }
     guard let attached else { throw WarrenError(.unavailable, "The store is not ready yet. Try again.") }
+    let (bytes, read) = try command.proven()
+    state.withLockedValue { $0.proposed[bytes] = read }
+    defer { state.withLockedValue { $0.proposed[bytes] = nil } }
     do {
-      _ = try await attached.propose(command.proven(), in: term)
+      _ = try await attached.propose(bytes, in: term)
       return result
     } catch is StoreRejection {
       return nil
     }
+  }
+
+  /// On the view as it is now, which is let go again: what is applied while somebody keeps a view has to copy what it changes.
+  private func decide<Result>(
+    _ body: (inout StoreTransaction) throws -> Result
+  ) -> (outcome: Swift.Result<Result, any Error>, command: StoreCommand, index: UInt64) {
+    var transaction = StoreTransaction(base: view)
+    let outcome = Swift.Result { try body(&transaction) }
+    return (outcome, transaction.command(at: now()), transaction.base.index)
   }
 
   /// A change finds out in the log whether it was decided on what is true. A refusal, or that there is nothing to change, does not: others may

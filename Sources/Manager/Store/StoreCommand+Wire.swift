@@ -30,13 +30,12 @@ extension StoreCommand {
     return try message.serializedBytes()
   }
 
-  /// As `serialized`, but only if it can be read again: from the log it would end every manager, at each start.
-  func proven() throws -> [UInt8] {
+  /// As `serialized`, with what is read from that; only if it can be read: from the log it would end every manager, at each start.
+  func proven() throws -> (bytes: [UInt8], read: StoreCommand) {
     let bytes = try serialized()
-    do { _ = try StoreCommand(serialized: bytes, index: 0) } catch {
+    do { return (bytes, try StoreCommand(serialized: bytes, index: 0)) } catch {
       throw WarrenError(.invalidArgument, "This change has something in it that could not be read again. Nothing was stored.", cause: error)
     }
-    return bytes
   }
 
   /// - Throws: `.dataLoss` when the command cannot be understood. To skip it would make this manager differ from the others.

@@ -34,12 +34,12 @@ package struct StoreMetrics: Sendable {
       })
   }
 
-  /// Sets every gauge.
-  func show(_ census: StoreCensus) {
-    services.record(census.services)
-    for (state, gauge) in tasks { gauge.record(census.tasks[state] ?? 0) }
-    unready.record(census.unready)
-    for (state, gauge) in nodes { gauge.record(census.nodes[state] ?? 0) }
+  /// Sets every gauge, or those that differ from what was shown `before`.
+  func show(_ census: StoreCensus, since before: StoreCensus? = nil) {
+    if census.services != before?.services { services.record(census.services) }
+    if census.tasks != before?.tasks { for (state, gauge) in tasks { gauge.record(census.tasks[state] ?? 0) } }
+    if census.unready != before?.unready { unready.record(census.unready) }
+    if census.nodes != before?.nodes { for (state, gauge) in nodes { gauge.record(census.nodes[state] ?? 0) } }
   }
 
   func count(_ change: StoreChange) {

@@ -40,10 +40,10 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
 
   /// Zero when there is none.
   static func version(of id: String, in view: StoreView) -> UInt64
-  /// Gives up the name that an object has in the view if it is another than `kept`.
-  static func releaseName(of id: String, unless kept: String?, in view: inout StoreView)
+  /// Another object that has its unique name.
+  func nameOwner(in view: StoreView) -> StoreObjectKey?
   static func drop(_ id: String, from view: inout StoreView) -> StoreChange?
-  func store(in view: inout StoreView, at now: Timestamp) throws(StoreRejection) -> StoreChange
+  func store(in view: inout StoreView, at now: Timestamp) -> StoreChange
   /// What a transaction did to it; nil if it is in neither view.
   static func change(of id: String, from base: StoreView, to view: StoreView) -> StoreCommand.Change?
 }

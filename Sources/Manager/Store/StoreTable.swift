@@ -26,8 +26,8 @@ package struct StoreTable<Object: StoreObject>: Sendable {
     return owner
   }
 
-  /// Removes the name of an object that is about to be replaced or removed.
-  mutating func releaseName(of object: Object) {
+  /// Of an object that is replaced or removed, unless another has taken the name over already.
+  private mutating func releaseName(of object: Object) {
     if let name = object.uniqueName, names[name] == object.id { names[name] = nil }
   }
 

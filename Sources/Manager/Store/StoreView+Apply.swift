@@ -13,21 +13,14 @@ extension StoreView {
   /// - Throws: when the state the command was decided on has moved; nothing is changed then, except that `index` moves on.
   mutating func apply(_ command: StoreCommand, index newIndex: LogIndex) throws(StoreRejection) -> [StoreChange] {
     index = newIndex
-    var draft = self
-    let changes = try draft.perform(command)
-    self = draft
-    return changes
-  }
-
-  private mutating func perform(_ command: StoreCommand) throws(StoreRejection) -> [StoreChange] {
+    // All that can be refused comes first, so that no copy is needed to go back to.
     for change in command.changes { try verifyVersion(change) }
-    // All old names are given up before a new one is taken: one command may remove a service and create another of its name.
-    for change in command.changes { releaseName(replacedBy: change) }
+    try verifyNames(command)
     var changes: [StoreChange] = []
     for case .remove(let key, _) in command.changes {
       if let change = key.kind.objectType.drop(key.id, from: &self) { changes.append(change) }
     }
-    for case .put(let object, _) in command.changes { changes.append(try object.store(in: &self, at: command.proposedAt)) }
+    for case .put(let object, _) in command.changes { changes.append(object.store(in: &self, at: command.proposedAt)) }
     while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) {
       changes.append(change)
     }
@@ -36,9 +29,9 @@ extension StoreView {
 
   /// The oldest request record, when there are too many.
   private func surplusRequest(at now: Timestamp) -> Identifier<RequestRecord>? {
-    guard requestAges.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else { return nil }
+    guard requestTable.count > Self.requestLimit, let oldest = requestAges.oldest, let record = request(oldest) else { return nil }
     let isYoung = now - record.meta.createdAt <= Self.requestAge
-    return isYoung && requestAges.count <= Self.youngRequestLimit ? nil : oldest
+    return isYoung && requestTable.count <= Self.youngRequestLimit ? nil : oldest
   }
 
   private func verifyVersion(_ change: StoreCommand.Change) throws(StoreRejection) {
@@ -51,11 +44,26 @@ extension StoreView {
     if actual != expected { throw .version(key, expected: expected, actual: actual) }
   }
 
-  private mutating func releaseName(replacedBy change: StoreCommand.Change) {
-    switch change {
-    case .put(let object, _): object.key.kind.objectType.releaseName(of: object.key.id, unless: object.uniqueName, in: &self)
-    case .remove(let key, _): key.kind.objectType.releaseName(of: key.id, unless: nil, in: &self)
-    case .check: break
+  /// Old names count as given up: one command may remove a service and create another of its name, or have two change theirs.
+  private func verifyNames(_ command: StoreCommand) throws(StoreRejection) {
+    var taken: [StoreObjectKind: [String: String]] = [:]
+    for case .put(let object, _) in command.changes {
+      guard let name = object.uniqueName else { continue }
+      let key = object.key
+      if let other = taken[key.kind, default: [:]].updateValue(key.id, forKey: name), other != key.id { throw .nameTaken(key, by: other) }
+      if let owner = object.nameOwner(in: self), !command.changes.contains(where: { $0.frees(name, of: owner) }) {
+        throw .nameTaken(key, by: owner.id)
+      }
+    }
+  }
+}
+
+extension StoreCommand.Change {
+  fileprivate func frees(_ name: String, of owner: StoreObjectKey) -> Bool {
+    switch self {
+    case .put(let object, _): object.key == owner && object.uniqueName != name
+    case .remove(let key, _): key == owner
+    case .check: false
     }
   }
 }
@@ -63,9 +71,8 @@ extension StoreView {
 extension StoreObject {
   package static func version(of id: String, in view: StoreView) -> UInt64 { view[keyPath: table][ID(id)]?.meta.version ?? 0 }
 
-  package static func releaseName(of id: String, unless kept: String?, in view: inout StoreView) {
-    guard let old = view[keyPath: table][ID(id)], old.uniqueName != kept else { return }
-    view[keyPath: table].releaseName(of: old)
+  package func nameOwner(in view: StoreView) -> StoreObjectKey? {
+    view[keyPath: Self.table].nameOwner(blocking: self).map { StoreObjectKey(kind: Self.kind, id: $0.rawValue) }
   }
 
   package static func drop(_ id: String, from view: inout StoreView) -> StoreChange? {
@@ -74,10 +81,8 @@ extension StoreObject {
     return change(old: old, new: nil)
   }
 
-  package func store(in view: inout StoreView, at now: Timestamp) throws(StoreRejection) -> StoreChange {
-    let table = view[keyPath: Self.table]
-    if let owner = table.nameOwner(blocking: self) { throw .nameTaken(key, by: owner.rawValue) }
-    let old = table[id]
+  package func store(in view: inout StoreView, at now: Timestamp) -> StoreChange {
+    let old = view[keyPath: Self.table][id]
     var new = self
     new.meta = Meta(version: view.index, createdAt: old?.meta.createdAt ?? now, updatedAt: now)
     view.set(new)

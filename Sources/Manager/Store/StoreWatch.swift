@@ -50,13 +50,13 @@ package final class StoreWatch: AsyncSequence, Sendable {
   }
 
   /// False when the watch has ended and need not be told of anything more.
-  func deliver(_ events: [StoreEvent]) -> Bool {
-    let events = events.filter(isOfInterest)
+  func deliver(_ event: StoreEvent) -> Bool {
+    let isWanted = isOfInterest(event)
     let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) = state.withLockedValue { state in
       if state.end != nil { return (nil, [], false) }
-      if events.isEmpty { return (nil, [], true) }
-      state.events += events
-      state.unread += events.reduce(0) { $0 + $1.changes.count }
+      if !isWanted { return (nil, [], true) }
+      state.events.append(event)
+      state.unread += event.changes.count
       guard let reader = state.reader else {
         if state.unread <= limit { return (nil, [], true) }
         state.events = []

@@ -84,6 +84,28 @@ struct ClusterStoreTests {
     #expect(store.view.service(named: "web")?.id == "c")
   }
 
+  /// Decided on a view in which the name was free. Commands are applied in place: what came before the refusal could not be taken back.
+  @Test(arguments: [["new", "web"], ["new", "NEW"], ["web", "new"]])
+  func aCommandWithANameThatIsTakenChangesNothing(names: [String]) throws {
+    var view = StoreView()
+    func apply(_ changes: [StoreCommand.Change]) throws {
+      _ = try view.apply(StoreCommand(changes: changes, proposedAt: .epoch), index: view.index + 1)
+    }
+    try apply([.put(makeService("a", name: "web"), expected: 0), .put(makeService("b", name: "db"), expected: 0)])
+    var before = view
+    #expect(throws: StoreRejection.self) {
+      try apply(
+        [.remove(makeService("b").key, expected: 1), .check(makeService("a").key, expected: 1)]
+          + zip(["c", "d"], names).map { .put(makeService($0, name: $1), expected: 0) })
+    }
+    before.index += 1
+    #expect(view == before)
+    #expect(view.service(named: "db")?.id == "b" && view.service(named: "new") == nil)
+
+    try apply([.put(makeService("a", name: "db"), expected: 1), .put(makeService("b", name: "web"), expected: 1)])
+    #expect(view.service(named: "db")?.id == "a" && view.service(named: "web")?.id == "b", "two may exchange theirs")
+  }
+
   @Test func oneClusterObject() async throws {
     let (store, _) = makeStore()
     try await store.update { try $0.put(Cluster(id: "one")) }

@@ -92,7 +92,7 @@ struct StoreWatchTests {
     _ = try store.apply(entries)
     let names = asked.withLockedValue { $0 }
     #expect(names.count == 2 * entries.count)
-    #expect(Set(names.prefix(ClusterStore.eventsAtOnce + 1)) == ["a", "b"], "both are told of the first before one is told of the next")
+    #expect(Set(names.prefix(2)) == ["a", "b"], "both are told of the first before one is told of the next")
     withExtendedLifetime(watches) {}
   }
 
