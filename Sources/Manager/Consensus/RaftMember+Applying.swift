@@ -158,7 +158,7 @@ extension RaftMember {
         if isNewest { compact(behind: info, &state) }
         state.snapshots.finished(stored: data.count)
         // The next one may be due already, and nothing more be written after which it would be taken.
-        enqueue(.entries([], then: []), &state)
+        state.applies.append(.entries([], then: []))
       }
       removeStaleChunks()
       metrics.tookSnapshot()

@@ -10,15 +10,18 @@ import RaftTransport
 extension RaftMember {
   /// Changes the state and sees to what follows from it.
   func change<Result>(_ body: (inout State) throws -> Result) rethrows -> Result {
-    let (result, answers, appliesHere) = try state.withLockedValue { state in
+    let (result, answers, writes, appliesHere) = try state.withLockedValue { state in
       let result = try body(&state)
       carryOut(&state)
-      let appliesHere = state.isApplyDue && state.isBriefToApply
-      if state.isApplyDue, !appliesHere { applyThread.async { self.applyBatch() } }
-      state.isApplyDue = false
-      defer { state.answers = [] }
-      return (result, state.answers, appliesHere)
+      let applies = !state.applies.isEmpty && !state.isApplying && !state.mayApplyLater
+      let appliesHere = applies && state.isBriefToApply
+      if applies, !appliesHere { applyThread.async { self.applyBatch() } }
+      if applies { state.isApplying = true }
+      defer { (state.answers, state.isWriteDue) = ([], false) }
+      return (result, state.answers, state.isWriteDue, appliesHere)
     }
+    // Out here: the first that the thread does is to ask for the state.
+    if writes { writeThread.async { self.writeBatch() } }
     for answer in answers { answer() }
     if appliesHere { applyBatch(ifBrief: true) }
     return result
@@ -32,7 +35,9 @@ extension RaftMember {
       for read in ready.readStates { confirm(read, &state) }
       deliver(ready.messages, &state)
       if ready.hasAppend { enqueue(ready, &state) }
-      if !ready.committedEntries.isEmpty { enqueue(.entries(ready.committedEntries, then: ready.messagesAfterApply), &state) }
+      if ready.committedEntries.isEmpty { continue }
+      state.applies.append(.entries(ready.committedEntries, then: ready.messagesAfterApply))
+      state.applyAt = ready.entries.isEmpty ? state.now : state.now + 1
     }
     if !state.outbox.isEmpty {
       // In here, so that messages leave in the order in which the node made them.
@@ -80,15 +85,8 @@ extension RaftMember {
     if !state.isWriting {
       state.isWriting = true
       state.writingSince = state.now
-      writeThread.async { self.writeBatch() }
+      state.isWriteDue = true
     }
-  }
-
-  func enqueue(_ job: ApplyJob, _ state: inout State) {
-    state.applies.append(job)
-    if state.isApplying { return }
-    state.isApplying = true
-    state.isApplyDue = true
   }
 
   private func confirm(_ read: ReadState, _ state: inout State) {
@@ -113,14 +111,13 @@ extension RaftMember {
 
   /// It leads once an entry of its own term is applied: what earlier leaders committed is known only then.
   private func updateLeadership(_ state: inout State) {
-    let node = state.node
     if !state.leavers.isEmpty {
-      let now = node.isLeader && state.hasOtherVoters ? state.now : .max
+      let now = state.node.isLeader && state.hasOtherVoters ? state.now : .max
       state.answers += state.leavers.filter { now >= $0.until }.map { leaver in { leaver.continuation.resume() } }
       state.leavers.removeAll { now >= $0.until }
     }
-    let leads = node.isLeader && node.log.term(state.applied) == node.hardState.term
-    let leadership = Leadership(term: node.hardState.term, isLeader: leads)
+    let term = state.node.hardState.term
+    let leadership = Leadership(term: term, isLeader: state.node.isLeader && state.node.log.term(state.applied) == term)
     guard leadership != state.leadership else { return }
     state.leadership = leadership
     let readers = state.leadershipReaders.values

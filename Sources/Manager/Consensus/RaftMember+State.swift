@@ -80,12 +80,14 @@ extension RaftMember {
 
     var writes: [WriteJob] = []
     var isWriting = false
+    /// To be begun just after the state is let go.
+    var isWriteDue = false
     /// When the write that is going on began.
     var writingSince: UInt64 = 0
     var applies: [ApplyJob] = []
     var isApplying = false
-    /// To be begun before the state is let go, or just after.
-    var isApplyDue = false
+    /// The tick until which what is committed can wait for more.
+    var applyAt: UInt64 = 0
     var applied: LogIndex
     /// As of `applied`.
     var configuration: ConfigurationState
@@ -153,6 +155,13 @@ extension RaftMember {
           guard case .entries(let entries, _) = job else { return false }
           return entries.count <= 4 && entries.payloadSize <= 16 << 10 && entries.allSatisfy { $0.kind == .command }
         }
+    }
+
+    /// A follower that learned of a commit together with new entries has these to write first, for which a caller waits, and more will come: it
+    /// applies all of that together at the next tick, which is less work. Not when somebody waits here. Ticks stand still while the disk is full.
+    var mayApplyLater: Bool {
+      now < applyAt && node.softState.role == .follower && !isDiskFull && proposals.isEmpty && reads.isEmpty && confirmedReads.isEmpty
+        && isBriefToApply
     }
 
     /// Takes out what can be written in one transaction: all that waits, but a snapshot by itself. Its `Ready` has no entries.

@@ -1,5 +1,6 @@
 import ClusterModel
 import Dispatch
+import Glibc
 import Logging
 import NIOConcurrencyHelpers
 package import Raft
@@ -15,23 +16,27 @@ extension RaftMember {
       if starts { state.isTicking = true }
       return (starts, state.isAlone)
     }
-    if starts, let tick = timing.tick {
-      let nanoseconds = Int(tick.nanoseconds)
-      keepTicking(at: .now() + .nanoseconds(.random(in: 0..<nanoseconds)), each: .nanoseconds(nanoseconds))
-    }
+    if starts, let tick = timing.tick { keepTicking(each: tick) }
     return !isAlone
   }
 
-  private func keepTicking(at time: DispatchTime, each tick: DispatchTimeInterval) {
-    tickThread.asyncAfter(deadline: time) { [weak self] in
-      guard let self else { return }
-      self.tick()
-      let goesOn = state.withLockedValue { state in
-        state.isTicking = state.end == nil && state.needsClock
-        return state.isTicking
-      }
-      // Ticks that a busy machine missed are not made up for: time that nobody had is no reason for an election.
-      if goesOn { keepTicking(at: max(time + tick, .now()), each: tick) }
+  /// The thread sleeps in between: a timer of Dispatch wakes three threads for each tick.
+  private func keepTicking(each tick: Duration) {
+    tickThread.async { [weak self] in
+      var time = ContinuousClock.now + tick * Double.random(in: 0..<1)
+      repeat {
+        while case let rest = time - .now, rest > .zero { usleep(useconds_t(rest.nanoseconds / 1000 + 1)) }
+        self?.tick()
+        // Ticks that a busy machine missed are not made up for: time that nobody had is no reason for an election.
+        time = max(time + tick, .now)
+      } while self?.goesOnTicking() == true
+    }
+  }
+
+  private func goesOnTicking() -> Bool {
+    state.withLockedValue { state in
+      state.isTicking = state.end == nil && state.needsClock
+      return state.isTicking
     }
   }
 
@@ -58,7 +63,7 @@ extension RaftMember {
       // Whoever joins may need the snapshot that found no room, and a quiet cluster writes nothing after which it would be taken again.
       if state.snapshots.isPostponed, state.now.isMultiple(of: UInt64(timing.snapshotRetryTicks.upperBound)) {
         state.snapshots.force()
-        enqueue(.entries([], then: []), &state)
+        state.applies.append(.entries([], then: []))
       }
       if state.isWriting, state.node.isLeader, state.now - state.writingSince >= UInt64(timing.stalledDiskTicks) { leaveStalledDisk(&state) }
       if state.isLeaving { handOver(&state) }

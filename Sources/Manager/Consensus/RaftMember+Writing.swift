@@ -51,7 +51,7 @@ extension RaftMember {
     }
     if let snapshot = job.snapshot {
       state.incoming = nil
-      enqueue(.restore(snapshot), &state)
+      state.applies.append(.restore(snapshot))
     }
     deliver(job.messages, &state)
   }

@@ -69,4 +69,23 @@ struct CommitNoticesTests {
     _ = try await (first, urgent, elsewhere)
     try await cluster.close()
   }
+
+  @Test func whatAFollowerHearsWithEntriesItAppliesAtItsNextTickOrForARead() async throws {
+    let cluster = RaftTestCluster()
+    try await cluster.start([1, 2, 3], founders: [1, 2, 3])
+    try #require(await cluster.run { cluster.leader != nil } != nil)
+    let leader = try #require(cluster.leader)
+    let followers = cluster.members.values.filter { $0 !== leader }
+    for command in [[1], [2], [3]] as [[UInt8]] {
+      _ = try await leader.propose(command)
+      await cluster.settle()
+    }
+    #expect(followers.allSatisfy { cluster.journals[$0.id]?.commands == [] })
+    followers[0].tick()
+    await cluster.settle()
+    #expect(cluster.journals[followers[0].id]?.commands == [[1], [2]])
+    _ = try await followers[1].readBarrier()
+    #expect(cluster.journals[followers[1].id]?.commands == [[1], [2], [3]])
+    try await cluster.close()
+  }
 }
