@@ -32,7 +32,7 @@ package struct APIServer: Service {
   private static let timeToBeTaken = Duration.milliseconds(300)
 
   /// Where connections are looked after: what is read goes on in the same thread, where another would have to be woken for each part of a call.
-  /// The calls themselves run elsewhere (`CallObserver`), so that none holds up the others.
+  /// Calls that may take long run elsewhere (`CallObserver`), so that none holds up the others.
   private static let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
   /// For a call that was cancelled to end.

@@ -5,7 +5,7 @@ import Metrics
 import NIOConcurrencyHelpers
 import WarrenAPI
 
-/// Stands around every call: takes it off the event loop of its connection, turns errors into statuses, in this one place, and counts.
+/// Stands around every call: takes it off the event loop of its connection unless it is brief, turns errors into statuses, in this one place, and counts.
 struct CallObserver: ServerInterceptor {
   let logger: Logger
   /// Whether calls are being ended because the server stops.
@@ -23,14 +23,14 @@ struct CallObserver: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     let call = Call(method: context.descriptor.method, start: ContinuousClock.now, metrics: metrics, logger: logger, isStopping: isStopping)
     do {
-      var response = try await offTheLoop { try await next(request, context) }
+      var response = try await call.run { try await next(request, context) }
       switch response.accepted {
       // What an interceptor behind this one lets through, gRPC has wrapped.
       case .failure(let error): throw error.code == .unknown && error.message.isEmpty ? error.cause ?? error : error
       case .success(var contents):
         contents.producer = { [producer = contents.producer] writer in
           do {
-            let trailers = try await offTheLoop { try await producer(writer) }
+            let trailers = try await call.run { try await producer(writer) }
             call.ended(nil)
             return trailers
           } catch {
@@ -45,16 +45,21 @@ struct CallObserver: ServerInterceptor {
     }
   }
 
-  private func offTheLoop<Result>(_ body: () async throws -> Result) async throws -> Result {
-    try await withTaskExecutorPreference(globalConcurrentExecutor, operation: body)
-  }
-
   private struct Call: Sendable {
     let method: String
     let start: ContinuousClock.Instant
     let metrics: CallMetrics
     let logger: Logger
     let isStopping: @Sendable () -> Bool
+
+    /// Calls that change one service and leave the rest to the control loops. To hand one to another thread and back takes about as long as its
+    /// work, and there it would wait behind those loops.
+    private static let brief: Set<String> = ["CreateService", "UpdateService", "DeleteService"]
+
+    func run<Result>(_ body: () async throws -> Result) async throws -> Result {
+      if Self.brief.contains(method) { return try await body() }
+      return try await withTaskExecutorPreference(globalConcurrentExecutor, operation: body)
+    }
 
     func failed(_ error: any Error) -> RPCError {
       let answer = answer(to: error)

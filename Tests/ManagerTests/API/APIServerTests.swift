@@ -127,7 +127,13 @@ import WarrenAPI
     }
   }
 
-  @Test func aCallDoesNotRunOnTheLoopOfItsConnection() async throws {
+  @Test func aChangeOfOneServiceStaysOnTheLoopOfItsConnection() async throws {
+    let lookout = LoopLookout()
+    try await APIFixture.run(interceptors: [lookout]) { _ = try await $0.client.createService(APIFixture.spec("web")) }
+    #expect(lookout.isOnLoop.withLockedValue { $0 } == [true, true])
+  }
+
+  @Test func aCallThatMayTakeLongDoesNotRunOnTheLoopOfItsConnection() async throws {
     let lookout = LoopLookout()
     try await APIFixture.run(interceptors: [lookout]) { fixture in
       _ = try await fixture.client.call { try await $0.listServices(.init()) }
