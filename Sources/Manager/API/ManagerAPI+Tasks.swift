@@ -53,16 +53,20 @@ extension ManagerAPI {
       }
       try await response.write(.with { $0.kind = .synced })
       for try await event in changes {
-        for change in event.changes {
+        var news: [Warren_V1_WatchTasksResponse] = []
+        var isGone = false
+        for change in event.changes where !isGone {
           switch change {
           case .task(let old, let new):
             guard let task = new ?? old, service == nil || task.serviceID == service, isSeen(task) else { continue }
-            try await response.write(.init(new == nil ? .removed : .updated, task))
-          case .service(let old?, nil) where old.id == service:
-            return
+            news.append(.init(new == nil ? .removed : .updated, task))
+          case .service(let old?, nil): isGone = old.id == service
           default: continue
           }
         }
+        // Together: each write wakes the connection's thread, and the caller.
+        if !news.isEmpty { try await response.write(contentsOf: news) }
+        if isGone { return }
       }
       throw Self.stopping
     }
