@@ -22,6 +22,8 @@ package actor ControlLoops: Service {
 
   /// How long a service whose changes could not be stored is left alone.
   private static let retryDelay: Duration = .seconds(1)
+  /// After a pass they rest for as long as it took, up to this.
+  private static let longestRest: Duration = .milliseconds(100)
 
   /// - Parameters:
   ///   - term: the leadership that this serves; nil where there is but one.
@@ -46,7 +48,7 @@ package actor ControlLoops: Service {
       await withDiscardingTaskGroup { group in
         group.addTask { await self.followStore(signal) }
         for await _ in signals {
-          await work()
+          let worked = await work()
           if let delay = startTimer() {
             group.addTask { [clock] in
               try? await clock.sleep(for: delay)
@@ -54,6 +56,9 @@ package actor ControlLoops: Service {
               signal.yield()
             }
           }
+          // A pass looks at all tasks, however few are new: in a burst fewer and larger ones get further, and leave processor time for calls.
+          // Not by `clock`, since it is about this machine's time.
+          if let worked { try? await Task.sleep(for: min(worked, Self.longestRest)) }
         }
         group.cancelAll()
       }
@@ -64,7 +69,7 @@ package actor ControlLoops: Service {
 
   private func followStore(_ signal: AsyncStream<Void>.Continuation) async {
     while !Task.isCancelled {
-      let (view, changes) = store.watch()
+      let (view, changes) = store.watch { $0.changes.contains(where: \.concernsControlLoops) }
       agenda.begin(with: view.nodes, view.services)
       _ = consume view
       signal.yield()
@@ -83,11 +88,11 @@ package actor ControlLoops: Service {
   }
 
   /// Does what is due. What cannot be stored now is tried again later.
-  private func work() async {
+  /// - Returns: how long that took; nil when nothing was due.
+  private func work() async -> Duration? {
     let (services, placement) = agenda.take(now: now()) { store.view.services.map(\.id) }
-    if services.isEmpty, !placement { return }
+    if services.isEmpty, !placement { return nil }
     let start = ContinuousClock.now
-    defer { duration.recordNanoseconds((ContinuousClock.now - start).nanoseconds) }
     do {
       try await reconcile(services, placement: placement)
     } catch let error as WarrenError where [.unavailable, .resourceExhausted, .cancelled].contains(error.code) {
@@ -100,6 +105,9 @@ package actor ControlLoops: Service {
       }
       do { try await reconcile([], placement: true) } catch { postpone([], placement: true, error) }
     }
+    let taken = ContinuousClock.now - start
+    duration.recordNanoseconds(taken.nanoseconds)
+    return taken
   }
 
   private func reconcile(_ services: [ServiceID], placement: Bool) async throws {

@@ -24,3 +24,14 @@ extension Agenda {
     }
   }
 }
+
+extension StoreChange {
+  /// Whether there may be anything to plan or to place because of it.
+  var concernsControlLoops: Bool {
+    switch self {
+    case .service(nil, let new?): new.spec.mode != .replicated(replicas: 0) || new.waitsToStart
+    case .service, .task, .node: true
+    case .cluster, .token, .secret, .volume, .request: false
+    }
+  }
+}

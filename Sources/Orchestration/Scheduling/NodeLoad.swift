@@ -97,7 +97,9 @@ struct ClusterLoad {
   private var mismatches: [Image: [NodePlatform: Timestamp]] = [:]
 
   init(nodes: some Sequence<ClusterNode>) {
-    self.nodes = nodes.sorted { $0.id < $1.id }.map(NodeLoad.init)
+    // Their numbers are sorted: a node is large, and slow to move.
+    let nodes = Array(nodes)
+    self.nodes = nodes.indices.sorted { nodes[$0].id < nodes[$1].id }.map { NodeLoad(node: nodes[$0]) }
     for (position, load) in self.nodes.enumerated() { positions[load.node.id] = position }
   }
 

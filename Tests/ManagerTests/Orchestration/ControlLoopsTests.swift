@@ -29,6 +29,20 @@ import Testing
     }
   }
 
+  @Test func aServiceThatBeginsWithoutReplicasWakesThemWhenItGetsSome() async throws {
+    var service = makeService("web")
+    service.spec.mode = .replicated(replicas: 0)
+    #expect(!StoreChange.service(old: nil, new: service).concernsControlLoops)
+    service.waitsToStart = true
+    #expect(StoreChange.service(old: nil, new: service).concernsControlLoops, "they have to say when it waits no more")
+    try await LoopsFixture.run { fixture in
+      var worker = try await FakeWorker("n1", fixture.dispatcher)
+      try await fixture.createService("web", mode: .replicated(replicas: 0))
+      try await fixture.change("web") { $0.spec.mode = .replicated(replicas: 2) }
+      try await Self.runAll(&worker, until: 2)
+    }
+  }
+
   @Test func scalesAndDeletes() async throws {
     try await LoopsFixture.run { fixture in
       var worker = try await FakeWorker("n1", fixture.dispatcher)
