@@ -33,11 +33,14 @@ enum {
   descriptor_kind = 0x1f,
   descriptor_kind_class = 16,
   descriptor_is_unique = 1 << 6,
+  metadata_kind_existential = 0x303,
 };
 
 extern const relative_pointer __start_swift5_protocol_conformances[] LINKED_IN, __stop_swift5_protocol_conformances[] LINKED_IN;
 
 __attribute__((swiftcall)) const struct type_descriptor *swift_getTypeContextDescriptor(const void *type);
+
+extern const char error_protocol __asm__("$ss5ErrorMp");
 
 // What the runtime does with a conformance that it has found. The name has the signature in it: with another one there is no index.
 LINKED_IN const void *witness_table(const struct conformance *, const void *type, struct isolation *) __asm__(
@@ -88,6 +91,11 @@ static const struct conformance *find(const uint16_t *slots, const void *descrip
 static bool look_up(const void *type, const void *protocol, const void **table) {
   const uint16_t *slots = atomic_load_explicit(&index_slots, memory_order_acquire);
   if (slots == NULL) return false;
+  // Of the types that stand for any value of some protocols, only `any Error` conforms to one: to its own.
+  if (*(const uintptr_t *)type == metadata_kind_existential && protocol != &error_protocol) {
+    *table = NULL;
+    return true;
+  }
   const struct type_descriptor *descriptor = swift_getTypeContextDescriptor(type);
   // Tuples and the like have none, and a type of C has one in each module that uses it.
   if (descriptor == NULL || !(descriptor->flags & descriptor_is_unique)) return false;

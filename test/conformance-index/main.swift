@@ -26,7 +26,8 @@ if CommandLine.arguments.last == "static-stdlib" {
   let others: [Any.Type] = [
     Conditional<Plain>.self, Conditional<Int>.self, Conditional<Conditional<Heir>>.self, Conditional<Isolated>.self, IfCopyable<Int>.self,
     IfCopyable<Unique>.self, Base<Int>.self, Int?.self, [String: [Int]].self, [Plain].self, (Int, Int).self, (() -> Void).self, (any Error).self,
-    Int.Type.self, NSMutableString.self, Measurement<UnitLength>.self,
+    Int.Type.self, NSMutableString.self, Measurement<UnitLength>.self, Any.self, AnyObject.self, (any Marked).self, (any LocalizedError).self,
+    (any Error & Marked).self, (any Sendable).self,
   ]
   for type in others { compare(unsafeBitCast(type, to: UnsafeRawPointer.self), &found) }
   expect(found.wrong == 0, "it answers as the runtime does: \(found)")
