@@ -25,11 +25,12 @@ def field(number, content):
 
 class Warren:
     def __init__(self, path):
-        self.channel = grpc.insecure_channel(f"unix:{path}")
+        channel = grpc.insecure_channel(f"unix:{path}")
+        self.stub = {method: channel.unary_unary(f"/warren.v1.WarrenAPI/{method}") for method in ("CreateService", "DeleteService")}
 
     def call(self, method, subject):
         request_id = uuid.uuid4().hex.encode()
-        self.channel.unary_unary(f"/warren.v1.WarrenAPI/{method}")(field(1, subject) + field(2, request_id))
+        self.stub[method](field(1, subject) + field(2, request_id))
 
     def create(self, name, image):
         no_replicas, task = b"\x08\x00", field(1, field(1, image.encode()))
