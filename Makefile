@@ -8,10 +8,12 @@ SWIFT ?= scripts/swift.sh
 # One flag set for every release build: another one would compile all of it again. Nothing loads the binary as a library, so the table of
 # its symbols (7 MB) is left out, and debug information, which would go with it, is not made. What a generic type needs is linked to it and not
 # looked for by its name when a process first uses it, which takes a command a tenth of its time; the code this adds, and as much again, is
-# saved by keeping one of each set of functions that are alike.
+# saved by keeping one of each set of functions that are alike. Each function has a section, so that the linker can put side by side those that
+# run together (docs/adr/0011-link-order.md). `make build STRIP=` keeps the symbols, for a profiler, and only links again.
+STRIP := -Xlinker -s
 RELEASE_FLAGS := -c release --static-swift-stdlib --disable-local-rpath -debug-info-format none \
-  -Xlinker -s -Xlinker --no-export-dynamic -Xlinker --icf=all -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
-  $(MORE_RELEASE_FLAGS)
+  $(STRIP) -Xlinker --no-export-dynamic -Xlinker --icf=all -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
+  -Xswiftc -Xfrontend -Xswiftc -function-sections $(MORE_RELEASE_FLAGS)
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -13,9 +13,14 @@ let settings: [SwiftSetting] =
 
 // docs/adr/0002-binary-size.md
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+// For generated messages, which check each field of their storage as they copy or write it, and call nobody who could reach it meanwhile.
+let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 let linking = [
   "-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs", "-L", "\(Context.packageDirectory)/.build/link",
 ]
+// docs/adr/0011-link-order.md
+let linkOrder = ["--symbol-ordering-file=\(Context.packageDirectory)/Sources/warren/link-order.txt", "--no-warn-symbol-ordering"]
+  .flatMap { ["-Xlinker", $0] }
 // docs/adr/0010-conformance-index.md
 let conformanceIndex = ["", "Common", "WithExecutionContext"].flatMap { ["-Xlinker", "--wrap=swift_conformsToProtocol\($0)"] }
 
@@ -106,7 +111,10 @@ let package = Package(
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
     library(
       "WarrenAPI",
-      ["ClusterModel", "ClusterTLS", "GRPCSupport", "ClusterSecurity", .crypto, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .nioCore, .nioPosix]),
+      [
+        "ClusterModel", "ClusterTLS", "GRPCSupport", "ClusterSecurity", .crypto, .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .nioCore, .nioPosix,
+      ],
+      uncheckedAccess),
     library(
       "RaftTransport",
       [
@@ -169,8 +177,8 @@ let package = Package(
       ],
       small),
     .executableTarget(
-      name: "warren", dependencies: ["Containerd", "WarrenCommands"], swiftSettings: settings,
-      linkerSettings: [.unsafeFlags(linking + conformanceIndex, .when(platforms: [.linux], configuration: .release))]),
+      name: "warren", dependencies: ["Containerd", "WarrenCommands"], exclude: ["link-order.txt"], swiftSettings: settings,
+      linkerSettings: [.unsafeFlags(linking + linkOrder + conformanceIndex, .when(platforms: [.linux], configuration: .release))]),
     .executableTarget(name: "raft-script", dependencies: ["Raft"], swiftSettings: settings),
     .executableTarget(name: "raft-sim", dependencies: ["RaftSimulator", "SimulationEngine"], swiftSettings: settings),
     .executableTarget(name: "rollout-sim", dependencies: ["RolloutSimulator", "SimulationEngine"], swiftSettings: settings),
