@@ -117,9 +117,7 @@ let package = Package(
     library("Listeners", ["ClusterModel", .nioCore]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
-    .target(
-      name: "Dashboard", dependencies: ["ClusterModel", "HTTPServing", .asyncAlgorithms, .httpTypes, .hummingbird, .nioCore],
-      resources: dashboardAssets.map { .embedInCode("Assets/\($0)") }, swiftSettings: settings + small),
+    library("ProgramSupport", ["ClusterModel"]),
     library("Sockets", ["CLinux", "ClusterModel"]),
     library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
@@ -160,6 +158,13 @@ let package = Package(
     library(
       "HealthProbes", ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix]),
     library("Manifests", ["ClusterModel", "OCI", .yams], small),
+    .target(
+      name: "Dashboard",
+      dependencies: [
+        "ClusterModel", "HTTPServing", "WarrenAPI", "WarrenProto",
+        .asyncAlgorithms, .grpc, .httpTypes, .hummingbird, .nioCore, .protobuf,
+      ],
+      resources: dashboardAssets.map { .embedInCode("Assets/\($0)") }, swiftSettings: settings + small),
     library(
       "Observability",
       ["ClusterModel", "HTTPServing", "Listeners", .coreMetrics, .httpTypes, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore], small),
@@ -202,18 +207,36 @@ let package = Package(
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
         "HostNetwork", "Listeners", "Manager", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
-        "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
+        "ProgramSupport", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
       ],
       small),
     library(
-      "WarrenCommands",
+      "CommandKit",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterTLS", "Dashboard", "HTTPServing", "Listeners", "Manager", "Manifests", "NodeDaemon", "OCI",
-        "WarrenAPI", "WarrenProto", .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
-        .subprocess, .systemPackage, .yams,
+        "ClusterModel", "Manifests", "ProgramSupport", "WarrenAPI",
+        .argumentParser, .grpc, .nioConcurrency, .protobuf, .yams,
       ],
       small),
+    // It must not depend on the daemon's targets: see TargetDependencyTests.
+    library(
+      "ClientCommands",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
+        "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
+        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioCore, .protobuf, .subprocess,
+        .systemPackage,
+      ],
+      small),
+    library(
+      "NodeCommands",
+      [
+        "ClusterModel", "ClusterSecurity", "CommandKit", "Manifests", "NodeDaemon", "ProgramSupport", "WarrenAPI",
+        .argumentParser, .logging, .protobuf,
+      ],
+      small),
+    library(
+      "WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
     .executableTarget(
       name: "warren", dependencies: ["ClusterDNS", "Containerd", "WarrenCommands"], swiftSettings: settings,
       linkerSettings: [.unsafeFlags(packedRelocations, .when(platforms: [.linux], configuration: .release))]),
@@ -266,7 +289,9 @@ let package = Package(
       exclude: ["Golden"]),
     tests("HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
-    tests("DashboardTests", ["Dashboard", "ClusterModel", .httpTypes, .hummingbird, .nioCore]),
+    tests(
+      "DashboardTests",
+      ["Dashboard", "ClusterModel", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
     tests("DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(
@@ -283,7 +308,8 @@ let package = Package(
     tests(
       "WarrenCommandsTests",
       [
-        "WarrenCommands", "Manifests", "NodeDaemon", "Observability",
+        "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
+        "Manifests", "NodeDaemon", "Observability",
         "ClusterModel", "HostNetwork", "Manager", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
         .nioCore, .nioPosix, .nioHTTP1,
       ]),

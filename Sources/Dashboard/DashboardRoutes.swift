@@ -61,7 +61,8 @@ package struct DashboardRoutes: Sendable {
   /// https://html.spec.whatwg.org/multipage/server-sent-events.html
   private func stream(_ feed: DashboardFeed) -> Response {
     let body = ResponseBody { writer in
-      try await writer.write(ByteBuffer(string: "retry: 1000\nevent: settings\ndata: {\"readOnly\":\(isReadOnly)}\n\n"))
+      let settings = try SettingsEvent(readOnly: isReadOnly).json()
+      try await writer.write(ByteBuffer(string: "retry: 1000\nevent: settings\ndata: \(settings)\n\n"))
       // It has no buffer: a slow browser slows its feed down.
       let events = AsyncChannel<String>()
       try await withThrowingTaskGroup(of: Void.self) { group in

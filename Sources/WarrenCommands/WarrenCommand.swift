@@ -1,5 +1,8 @@
 import ArgumentParser
-import NodeDaemon
+import ClientCommands
+import CommandKit
+import NodeCommands
+import ProgramSupport
 
 /// The root of the command tree.
 struct WarrenCommand: AsyncParsableCommand {
@@ -9,16 +12,8 @@ struct WarrenCommand: AsyncParsableCommand {
     discussion: example("warren cluster init --detach", "warren stack deploy -c compose.yaml shop", "warren stack ps shop"),
     version: "warren \(WarrenVersion.current)",
     groupedSubcommands: [
-      CommandGroup(
-        name: "Running Warren",
-        subcommands: [ClusterCommand.self, ManagerCommand.self, WorkerCommand.self, StartCommand.self, LeaveCommand.self, ResetCommand.self]),
-      CommandGroup(
-        name: "Using a cluster",
-        subcommands: [
-          StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
-          VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self, EventsCommand.self,
-          StatsCommand.self, DashboardCommand.self, ContextCommand.self,
-        ]),
-      CommandGroup(name: "About", subcommands: [DoctorCommand.self, VersionCommand.self]),
+      CommandGroup(name: "Running Warren", subcommands: [ClusterCommand.self] + NodeCommandSet.topLevel),
+      CommandGroup(name: "Using a cluster", subcommands: ClientCommandSet.topLevel),
+      CommandGroup(name: "About", subcommands: [NodeCommandSet.doctor, ClientCommandSet.version]),
     ])
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
+import CommandKit
 import Glibc
-import NodeDaemon
+import NodeCommands
 
 /// What the executable does: parse, run, and turn what went wrong into one line and an exit status.
 package enum WarrenMain {
@@ -18,7 +19,7 @@ package enum WarrenMain {
       _exit(Terminal.exitCode(after: 0))
     } catch {
       let outcome = ExitCodes.outcome(of: error, root: WarrenCommand.self)
-      let priority = outcome.code != 0 && SystemdNotifier.logsToJournal ? DaemonLogHandler.priority(of: .error) : ""
+      let priority = outcome.code != 0 ? JournalPrefix.error : ""
       if let message = outcome.message { Terminal.line(priority + message, to: outcome.code == 0 ? .output : .error) }
       _exit(Terminal.exitCode(after: outcome.code))
     }

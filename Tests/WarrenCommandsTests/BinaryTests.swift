@@ -4,9 +4,9 @@ import Foundation
 import TestKit
 import Testing
 
+@testable import CommandKit
 @testable import NodeDaemon
 @testable import WarrenAPI
-@testable import WarrenCommands
 
 /// What a person sees: the built binary against a real daemon that runs no containers.
 @Suite struct BinaryTests {

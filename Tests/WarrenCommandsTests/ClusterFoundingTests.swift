@@ -10,7 +10,6 @@ import Testing
 @testable import ClusterStore
 @testable import Consensus
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 /// What a start makes of keys, and what it leaves alone.
 @Suite struct ClusterFoundingTests {

@@ -3,6 +3,8 @@ import ClusterModel
 import GRPCCore
 import Testing
 
+@testable import ClientCommands
+@testable import CommandKit
 @testable import WarrenCommands
 
 @Suite struct CommandTreeTests {

@@ -2,8 +2,6 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import WarrenCommands
-
 /// Tokens and contexts as people meet them, with the real binary over TLS.
 @Suite(.timeLimit(.minutes(10))) struct ContextCommandTests {
   private struct Person {

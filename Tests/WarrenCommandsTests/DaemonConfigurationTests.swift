@@ -4,9 +4,12 @@ import Glibc
 import Logging
 import Testing
 
+@testable import ClientCommands
+@testable import CommandKit
+@testable import NodeCommands
 @testable import NodeDaemon
 @testable import Observability
-@testable import WarrenCommands
+@testable import ProgramSupport
 
 @Suite struct DaemonConfigurationTests {
   private func configuration(_ settings: DaemonSettings) throws -> DaemonConfiguration {

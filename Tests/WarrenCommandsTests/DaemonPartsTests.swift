@@ -5,7 +5,6 @@ import TestKit
 import Testing
 
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 /// How a daemon's parts end together.
 @Suite(.timeLimit(.minutes(1))) struct DaemonPartsTests {

@@ -10,7 +10,6 @@ import Testing
 import WarrenAPI
 
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 /// What becomes of a data directory when its node is promoted, demoted or removed, also when that is cut short.
 @Suite struct DataDirectoryTransitionTests {

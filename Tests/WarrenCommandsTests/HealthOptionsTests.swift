@@ -1,6 +1,7 @@
 import ClusterModel
 import Testing
 
+@testable import ClientCommands
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -11,7 +11,6 @@ import Worker
 @testable import ClusterStore
 @testable import Consensus
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 /// Where the worker of a manager's own node takes its tasks from.
 @Suite struct LocalFirstSessionTests {

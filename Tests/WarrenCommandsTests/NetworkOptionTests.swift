@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Testing
 
+@testable import ClientCommands
 @testable import Manifests
 @testable import WarrenCommands
 

@@ -1,10 +1,11 @@
 import GRPCCore
 import SwiftProtobuf
 import Testing
-import WarrenAPI
 import WarrenProto
 
-@testable import WarrenCommands
+@testable import ClientCommands
+@testable import CommandKit
+@testable import WarrenAPI
 
 @Suite struct OutputTests {
   private var service: Warren_V1_Service {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 @Suite struct ReadinessTests {
   @Test(arguments: [WarrenError.Code.deadlineExceeded, .unauthenticated]) func waitsForManagersThatDoNotAnswerOrDoNotKnowIt(

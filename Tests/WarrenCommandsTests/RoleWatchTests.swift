@@ -7,7 +7,6 @@ import NIOConcurrencyHelpers
 import Testing
 
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 /// What a node finds out when it doubts that it is still what it was.
 @Suite struct RoleWatchTests {

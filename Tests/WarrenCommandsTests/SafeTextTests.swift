@@ -2,7 +2,9 @@ import Foundation
 import Testing
 import WarrenProto
 
-@testable import WarrenCommands
+@testable import ClientCommands
+@testable import CommandKit
+@testable import NodeCommands
 
 @Suite struct SafeTextTests {
   private static let texts = ["a\u{1B}[31m", "a\u{9B}31m", "a\u{202E}b", "a\u{2066}b\nc", "a\u{7F}\r"]

@@ -2,6 +2,8 @@ import ArgumentParser
 import ClusterModel
 import Testing
 
+@testable import ClientCommands
+@testable import CommandKit
 @testable import Manifests
 @testable import WarrenCommands
 

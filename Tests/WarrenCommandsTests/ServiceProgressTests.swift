@@ -3,7 +3,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import WarrenCommands
+@testable import ClientCommands
+@testable import CommandKit
 
 @Suite struct ServiceProgressTests {
   private let now = Google_Protobuf_Timestamp(seconds: 1000)

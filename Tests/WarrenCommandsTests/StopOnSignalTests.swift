@@ -5,7 +5,6 @@ import Logging
 import Testing
 
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 @Suite struct StopOnSignalTests {
   /// In a process of its own, which keeps the signal.

@@ -1,9 +1,10 @@
 import ClusterModel
 import Testing
 
+@testable import CommandKit
 @testable import Manifests
 @testable import NodeDaemon
-@testable import WarrenCommands
+@testable import ProgramSupport
 
 @Suite struct ValueTests {
   @Test(arguments: [

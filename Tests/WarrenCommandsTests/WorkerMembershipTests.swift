@@ -8,8 +8,9 @@ import NIOConcurrencyHelpers
 import RaftStorage
 import Testing
 
+@testable import NodeCommands
 @testable import NodeDaemon
-@testable import WarrenCommands
+@testable import ProgramSupport
 
 /// What a data directory makes of a start as a worker.
 @Suite struct WorkerMembershipTests {

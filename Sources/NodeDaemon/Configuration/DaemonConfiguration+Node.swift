@@ -1,5 +1,6 @@
 import ClusterModel
 import Glibc
+import ProgramSupport
 
 extension DaemonConfiguration {
   /// This node as it registers; what people changed about the stored one is kept.

@@ -2,6 +2,7 @@ import ClusterModel
 import Consensus
 import Glibc
 import Manager
+import ProgramSupport
 
 /// Everything a daemon was told, checked once; passed down from here.
 struct DaemonConfiguration: Sendable {

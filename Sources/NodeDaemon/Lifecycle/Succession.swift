@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 import Glibc
+import ProgramSupport
 
 /// What comes after a daemon that ended because its node is something else now.
 enum Succession {

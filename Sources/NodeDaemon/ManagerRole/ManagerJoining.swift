@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import Logging
 import Manager
+import ProgramSupport
 import Raft
 import RaftStorage
 import WarrenAPI

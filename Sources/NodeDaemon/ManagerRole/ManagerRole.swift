@@ -6,6 +6,7 @@ import Logging
 import Manager
 import ManagerAPI
 import Observability
+import ProgramSupport
 import RaftStorage
 import ServiceLifecycle
 import WarrenAPI

@@ -3,6 +3,7 @@ import ClusterSecurity
 import ClusterStore
 import Logging
 import Manager
+import ProgramSupport
 import RaftStorage
 
 /// What a data directory is: the member of one cluster under one node id. Holds the directory's lock.

@@ -1,3 +1,4 @@
+import ProgramSupport
 import ServiceLifecycle
 
 /// Makes the daemon's socket findable by its API address while it runs.

@@ -4,6 +4,7 @@ import ClusterTLS
 import Crypto
 import Logging
 import Manager
+import ProgramSupport
 import Raft
 import RaftStorage
 import WarrenAPI

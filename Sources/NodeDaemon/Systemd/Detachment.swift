@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 import Glibc
+import ProgramSupport
 
 /// `--detach`: hands the node of a data directory to systemd.
 ///

@@ -6,6 +6,7 @@ import HostNetwork
 import Logging
 import OCI
 import Observability
+import ProgramSupport
 import ServiceLifecycle
 import WarrenAPI
 import Worker

@@ -3,6 +3,7 @@ import ClusterSecurity
 import ClusterTLS
 import Crypto
 import Logging
+import ProgramSupport
 import WarrenAPI
 import Worker
 

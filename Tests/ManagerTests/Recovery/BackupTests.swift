@@ -4,6 +4,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Manager
+@testable import WarrenAPI
 
 @Suite struct BackupTests {
   private static let now = Timestamp(seconds: 1_800_000_000)

@@ -5,8 +5,9 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ClientCommands
+@testable import CommandKit
 @testable import Manifests
-@testable import WarrenCommands
 
 @Suite struct ApplyPlanTests {
   private func spec(_ name: String = "web", _ change: (inout ServiceSpec) -> Void = { _ in }) -> ServiceSpec {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import Manifests
-@testable import WarrenCommands
 
 @Suite struct ComposeTests {
   /// A service `web` with these lines, four blanks in.

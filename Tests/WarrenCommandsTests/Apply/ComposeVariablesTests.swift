@@ -1,7 +1,6 @@
 import Testing
 
 @testable import Manifests
-@testable import WarrenCommands
 
 @Suite struct ComposeVariablesTests {
   private static func expand(_ text: String) throws -> (String, missing: [String]) {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import Manifests
-@testable import WarrenCommands
 
 /// Reads texts as if they were files in a directory.
 struct Documents {

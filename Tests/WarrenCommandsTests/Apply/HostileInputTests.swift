@@ -4,7 +4,6 @@ import TestKit
 import Testing
 
 @testable import Manifests
-@testable import WarrenCommands
 
 @Suite struct HostileInputTests {
   private func chain(_ count: Int, _ link: (_ previous: String) -> String) -> String {

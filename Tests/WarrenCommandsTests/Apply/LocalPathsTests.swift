@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import Testing
 
+@testable import ClientCommands
 @testable import Manifests
-@testable import WarrenCommands
 
 @Suite struct LocalPathsTests {
   /// Services `a`, `b`… with one mount each, in a project that has `conf/site` and `large/file`.

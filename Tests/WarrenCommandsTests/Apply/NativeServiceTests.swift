@@ -3,6 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
+@testable import ClientCommands
 @testable import Manifests
 @testable import WarrenCommands
 

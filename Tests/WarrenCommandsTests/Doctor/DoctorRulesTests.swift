@@ -3,8 +3,8 @@ import Foundation
 import HostNetwork
 import Testing
 
+@testable import NodeCommands
 @testable import NodeDaemon
-@testable import WarrenCommands
 
 @Suite struct DoctorRulesTests {
   private static let healthy = DoctorFacts(

@@ -3,7 +3,6 @@ import HTTPTypes
 import Testing
 
 @testable import Observability
-@testable import WarrenCommands
 
 @Suite struct ObservabilityPagesTests {
   private func pages(_ checks: [SelfCheck], patience: Duration = .seconds(5)) -> ObservabilityPages {

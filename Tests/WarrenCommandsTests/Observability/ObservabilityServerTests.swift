@@ -8,7 +8,6 @@ import TestKit
 import Testing
 
 @testable import Observability
-@testable import WarrenCommands
 
 @Suite struct ObservabilityServerTests {
   /// Runs the body with the port of a server that is stopped afterwards.

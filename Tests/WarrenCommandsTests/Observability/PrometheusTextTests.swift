@@ -2,7 +2,6 @@ import CoreMetrics
 import Testing
 
 @testable import Observability
-@testable import WarrenCommands
 
 @Suite struct PrometheusTextTests {
   private let registry = PrometheusRegistry()

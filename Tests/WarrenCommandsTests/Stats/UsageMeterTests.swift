@@ -1,8 +1,7 @@
 import SwiftProtobuf
 import Testing
+import WarrenAPI
 import WarrenProto
-
-@testable import WarrenCommands
 
 @Suite struct UsageMeterTests {
   private func row(_ container: String, of service: String = "", at second: Int64, cpu: Double, limit: Int64 = 0) -> Warren_V1_Usage {

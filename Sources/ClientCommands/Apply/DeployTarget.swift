@@ -1,0 +1,96 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// What the cluster has that decides what declared services become.
+struct DeployTarget {
+  var nodes: [ClusterNode] = []
+  var localNode: NodeID?
+  /// By their declared names.
+  var services: [String: (service: ClusterService, answer: Warren_V1_Service)] = [:]
+  var filledVolumes: Set<String> = []
+  /// The stack's services that its file no longer has.
+  var orphans: [String] = []
+
+  /// - Parameter images: the images that were built, by service.
+  func adapt(_ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions) throws -> (
+    set: DocumentSet, seeds: [LocalPaths.Seed], warnings: [String]
+  ) {
+    let paths = try LocalPaths(
+      declared, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)
+    var (set, warnings) = (paths.set, [String]())
+    if !orphans.isEmpty { warnings.append("the file no longer has \(orphans.joined(separator: ", ")); --prune deletes what it does not have") }
+    for (index, service) in declared.services.enumerated() {
+      var spec = set.services[index].spec
+      if let image = builtImage(of: service, in: declared, images) {
+        (spec.task.container.image, spec.task.container.options.pullPolicy) = (image, .never)
+      } else if service.build?.repository == spec.task.container.image, !deploying.build {
+        let message = "service \(spec.name) has build and no image; deploy with --build, or name an image"
+        guard deploying.dryRun else { throw WarrenError(.invalidArgument, message) }
+        warnings.append(message)
+      }
+      if set.stack != nil { warnings += avoidOwnPorts(&spec) }
+      if set.stack == nil, service.isFromCompose, let old = services[spec.name]?.service.spec { warnings += Self.follow(old, &spec) }
+      set.services[index].spec = spec
+    }
+    return (set, paths.seeds, warnings)
+  }
+
+  /// The one of this deploy, else that of an earlier one. A service may use the image that a sibling builds.
+  private func builtImage(of service: DeclaredService, in set: DocumentSet, _ images: [String: String]) -> String? {
+    let sibling = set.services.first { $0.build != nil && $0.spec.task.container.image == service.spec.task.container.image }
+    let builder = service.build == nil ? sibling : service
+    guard let builder, let build = builder.build else { return nil }
+    let earlier = services[builder.spec.name]?.service.spec.task.container.image
+    return images[builder.spec.name] ?? (earlier?.hasPrefix(build.repository + ":") == true ? earlier : nil)
+  }
+
+  /// A port that Warren holds on some node cannot be open on all, but it can on the others.
+  private func avoidOwnPorts(_ spec: inout ServiceSpec) -> [String] {
+    var warnings: [String] = []
+    for (index, port) in spec.task.ports.enumerated() where port.isMesh {
+      guard let node = nodes.first(where: { $0.listens(on: port) }) else { continue }
+      spec.task.ports[index].isMesh = false
+      warnings.append("port \(port.displayText) of \(spec.name) is taken by Warren itself on node \(node.id); it is opened on the task's node only")
+    }
+    return warnings
+  }
+
+  /// For `apply`, whose names are not kept apart by project.
+  private static func follow(_ old: ServiceSpec, _ spec: inout ServiceSpec) -> [String] {
+    // Earlier versions did not create a missing directory, and the same file must not restart the service.
+    for (index, var mount) in spec.task.container.mounts.enumerated() {
+      mount.createsSource = false
+      if old.task.container.mounts.contains(mount) { spec.task.container.mounts[index] = mount }
+    }
+    let projects = [old, spec].compactMap { $0.labels[ServiceSpec.projectLabel] }
+    guard projects.count < 2, old.task.meaning != spec.task.meaning else { return [] }
+    return ["service \(old.name) exists and is replaced, whichever project it is from; 'warren stack deploy' keeps projects apart"]
+  }
+}
+
+extension DeployTarget {
+  init(_ declared: DocumentSet, nodes: [ClusterNode], prunes: Bool, _ client: WarrenClient, _ options: CallOptions) async throws {
+    self.nodes = nodes
+    let names = declared.services.map(\.spec.name) + (prunes ? declared.disabledServices : [])
+    var found: [Warren_V1_Service] = []
+    if let stack = declared.stack {
+      found = try await client.allServices(options)
+      let known = Set((names + declared.disabledServices).map { $0.lowercased() })
+      orphans = found.filter { !prunes && $0.stack == stack && !$0.deleting && !known.contains($0.spec.name.lowercased()) }.map(\.spec.name)
+    } else {
+      for name in names {
+        do { found.append(try await client.service(name, options)) } catch let error where ErrorKind(error) == .notFound {}
+      }
+    }
+    // By name, because what was found may have the name as its id.
+    let byName = Dictionary(found.map { ($0.spec.name.lowercased(), $0) }) { $1 }
+    for name in names { if let answer = byName[name.lowercased()] { services[name] = (try ClusterService(wire: answer), answer) } }
+    guard declared.services.contains(where: { !$0.localTargets.isEmpty }) else { return }
+    localNode = nodes.first(where: \.runsTasksOnThisMachine)?.id
+    filledVolumes = Set(try await client.volumesIfAny(options).filter(\.hasData_p).map(\.name))
+  }
+}

@@ -1,0 +1,56 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+import WarrenAPI
+
+/// `--build`: runs the builder that is installed, and loads its images on one node. The others get them from there.
+struct ImageBuilder {
+  let client: WarrenClient
+  let options: GlobalOptions
+
+  private static let tools = ["docker", "podman", "buildah"]
+
+  /// - Returns: the image of each service with `build`.
+  func build(_ services: [DeclaredService], _ nodes: [ClusterNode]) async throws -> [String: String] {
+    let builds = services.compactMap { service in service.build.map { (service.spec.name, $0) } }
+    if builds.isEmpty { return [:] }
+    guard let tool = Self.tools.first(where: LocalProgram.isInstalled) else {
+      throw WarrenError(.failedPrecondition, "--build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
+    }
+    let workers = nodes.filter { $0.roles.contains(.worker) && $0.state == .ready }
+    guard let node = workers.first(where: \.runsTasksOnThisMachine) ?? workers.first else {
+      throw WarrenError(.failedPrecondition, "no node that runs tasks is ready to take the images; see 'warren node list'")
+    }
+    var images: [String: String] = [:]
+    for (name, build) in builds {
+      Terminal.note("Building \(name) with \(tool)")
+      images[name] = try await LocalProgram.withTemporaryDirectory { directory in
+        let image = try await Self.build(build, of: name, with: tool, in: directory)
+        _ = try await client.loadImages(try ArchiveFile("\(directory)/image.tar"), on: node.id.rawValue, options.streamOptions)
+        return image
+      }
+    }
+    return images
+  }
+
+  /// Leaves `image.tar` in the directory.
+  private static func build(_ build: ImageBuild, of service: String, with tool: String, in directory: String) async throws -> String {
+    let what = "build the image of \(service)"
+    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments
+    // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28 reuses
+    // an ENV step when an argument in it has changed.
+    if tool != "docker" { arguments += ["--format=docker", "--layers=\(build.environment.isEmpty)"] }
+    if let text = build.inlineDockerfile {
+      try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
+      arguments.append("--file=\(directory)/Dockerfile")
+    }
+    try await LocalProgram.run(tool, arguments + [build.context], environment: build.environment, to: what)
+    let id = String(try String(contentsOfFile: "\(directory)/id", encoding: .utf8).trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
+    let (image, archive) = ("\(build.repository):\(id.prefix(12))", "\(directory)/image.tar")
+    try await LocalProgram.run(tool, ["tag", id, image], to: what)
+    try await LocalProgram.run(
+      tool, tool == "buildah" ? ["push", "-q", id, "docker-archive:\(archive):\(image)"] : ["save", "-o", archive, image], to: what)
+    return image
+  }
+}

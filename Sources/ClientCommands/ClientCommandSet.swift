@@ -1,0 +1,19 @@
+package import ArgumentParser
+
+/// The commands that talk to a cluster, in the order in which the help lists them.
+package enum ClientCommandSet {
+  package static var topLevel: [any ParsableCommand.Type] {
+    [
+      StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
+      VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,
+      EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,
+    ]
+  }
+
+  /// Subcommands of `warren cluster`.
+  package static var cluster: [any ParsableCommand.Type] {
+    [ClusterInfo.self, ClusterJoinToken.self, ClusterRotateCA.self, ClusterBackup.self]
+  }
+
+  package static var version: any ParsableCommand.Type { VersionCommand.self }
+}

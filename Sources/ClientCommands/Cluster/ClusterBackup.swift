@@ -1,0 +1,81 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import GRPCCore
+import Manifests
+import SwiftProtobuf
+import Synchronization
+import WarrenAPI
+import WarrenProto
+
+struct ClusterBackup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "backup", abstract: "Back up the cluster's state and keys to a file.",
+    discussion: example(
+      "warren cluster backup /backup/warren-$(date +%F)", "warren cluster backup - | age -r age1… >backup.age",
+      note:
+        "It works on any manager while the cluster runs, and with --stale without a quorum. The file holds the authority's key in "
+        + "clear, so it gives full control of the cluster. Write it to - to encrypt it."))
+
+  @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file: String
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    if file == "-" {
+      if Terminal.Stream.output.isTerminal {
+        throw WarrenError(.invalidArgument, "a backup is not for a terminal; name a file, or pipe it into a program")
+      }
+      _ = try await receive { try Terminal.show(bytes: $0) }
+      return
+    }
+    let target = try NewFile(PathText.parse(file))
+    let backup: Backup
+    do {
+      backup = try await receive { try target.write($0) }
+      try target.finish()
+    } catch {
+      target.discard()
+      throw error
+    }
+    if format.quiet, format.output == .table { return Terminal.line(file) }
+    let header = backup.header
+    // Without the keys, which are for the file only.
+    let shown = Warren_V1_BackupHeader.with {
+      ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (header.clusterID, header.madeAt, header.nodeID, header.version)
+      ($0.index, $0.term, $0.size) = (header.index, header.term, header.size)
+    }
+    Terminal.write(try Output.render(shown, text: Self.text(backup, file, size: target.size), format: format.output))
+  }
+
+  /// - Returns: what has come, without its state.
+  private func receive(_ take: @escaping @Sendable ([UInt8]) throws -> Void) async throws -> Backup {
+    let reader = Mutex(BackupReader("what came from the manager", keepsState: false))
+    return try await options.withClient { client in
+      try await client.stream { stub in
+        try await stub.backupCluster(.init(), options: options.streamOptions) { response in
+          for try await message in response.messages {
+            let piece = Array(message.data)
+            try reader.withLock { try $0.add(piece) }
+            try take(piece)
+          }
+        }
+      }
+      return try reader.withLock { try $0.finish() }
+    }
+  }
+
+  static func text(_ backup: Backup, _ file: String, size: Int) -> String {
+    """
+    ✓ Backup written: \(file)
+      Cluster ID: \(backup.header.clusterID)
+      Made by: \(backup.header.nodeID)
+      Up to entry: \(backup.header.index)
+      Size: \(ByteCount.text(Int64(size)))
+
+    It has the cluster's keys in it: keep it where nobody else can read it, and not on the managers.
+    To restore it, on a new machine: warren cluster restore \(file)
+
+    """
+  }
+}

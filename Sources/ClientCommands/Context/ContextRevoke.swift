@@ -1,0 +1,55 @@
+import ArgumentParser
+import ClusterModel
+import ClusterSecurity
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct ContextRevoke: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "revoke", abstract: "Make a context's certificate invalid, wherever its file is.",
+    discussion: example(
+      "warren context revoke laptop", "warren context revoke --serial 949e3d64e868b4c71d5a0f2b93c6e7a8d4f01b25",
+      note: "Connections that were made with it are cut. The serial number was printed by export; 'warren context list' shows it too."))
+
+  @Argument(help: "A context of this user.") var name: String?
+  @Option(help: ArgumentHelp("Serial number of the certificate, for a context that is not here.", valueName: "hex")) var serial: String?
+  @OptionGroup var options: GlobalOptions
+
+  func validate() throws {
+    guard (name == nil) != (serial == nil) else { throw ValidationError("name either a context or, with --serial, a certificate") }
+  }
+
+  func run() async throws {
+    var context: AdminContext?
+    if let name { context = try await ContextDirectory().context(name) }
+    var request = Warren_V1_RevokeCertificateRequest()
+    if let context {
+      request.serial = context.serial
+      request.subject = context.revocation.subject
+      request.expiresAt = context.expiresAt.wire
+    } else {
+      request.serial = serial?.lowercased() ?? ""
+    }
+    do {
+      try await options.withClient { [context, request] client in
+        if let context { try await check(context, client) }
+        _ = try await client.call { try await $0.revokeCertificate(request, options: options.callOptions) }
+      }
+    } catch let error as WarrenError where error.code == .unauthenticated && error.message.hasPrefix("certificate \(request.serial) ") {
+      // Its own: the connection was cut before the answer, and the next attempt was refused for it.
+    }
+    Terminal.line("✓ Certificate revoked: \(request.serial)")
+  }
+
+  /// - Throws: when it is of another cluster than the one asked, which would revoke it as well, and nothing would come of that.
+  private func check(_ context: AdminContext, _ client: WarrenClient) async throws {
+    let asked = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }.clusterID
+    if asked == context.cluster.rawValue { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "context \(context.name) is of cluster \(context.cluster), not of \(asked), which is in use; ask its own: "
+        + "warren context revoke \(context.name) --context \(context.name)")
+  }
+}

@@ -1,0 +1,64 @@
+import ArgumentParser
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+struct EventsCommand: AsyncParsableCommand {
+  enum Kind: String, Choice {
+    case node, service, task, secret, config, registry, network, volume
+
+    var wire: Warren_V1_ObjectKind {
+      switch self {
+      case .node: .node
+      case .service: .service
+      case .task: .task
+      case .secret: .secret
+      case .config: .config
+      case .registry: .registry
+      case .network: .network
+      case .volume: .volume
+      }
+    }
+  }
+
+  static let configuration = CommandConfiguration(
+    commandName: "events", abstract: "Show the cluster's events.",
+    discussion: example(
+      "warren events -f", "warren events -f --kind task -o json",
+      note: "Past events are derived from the objects that still exist. With -f every change is shown."))
+
+  @Flag(name: .shortAndLong, help: "Follow new events.") var follow = false
+  @Option(help: "Only events of this kind of object.") var kind: [Kind] = []
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    var request = Warren_V1_StreamEventsRequest()
+    request.follow = follow
+    request.kinds = kind.map(\.wire)
+    if follow { Terminal.endWithReader() }
+    let output = format.output
+    let quiet = format.quiet
+    let call = follow ? options.streamOptions : options.callOptions
+    try await options.withClient { client in
+      try await client.stream { [request] stub in
+        try await stub.streamEvents(request, options: call) { response in
+          for try await event in response.messages {
+            let text = quiet ? event.id + "\n" : Self.text(event)
+            try Terminal.show(Output.renderItem(event, text: text, format: output))
+          }
+        }
+      }
+    }
+  }
+
+  /// `2026-03-01T09:00:00Z task web.1 running on edge-1 (3kq9…): message`.
+  static func text(_ event: Warren_V1_Event) -> String {
+    let kind = "\(event.kind)".split(separator: ".").last.map(String.init) ?? ""
+    let place = event.nodeID.isEmpty ? "" : " on \(event.nodeID)"
+    let name = event.name.isEmpty ? event.id : "\(event.name) (\(event.id))"
+    let message = event.message.isEmpty ? "" : ": \(event.message)"
+    return TextTable.singleLine("\(TimeText.rfc3339(event.at)) \(kind) \(name) \(event.action)\(place)\(message)") + "\n"
+  }
+}

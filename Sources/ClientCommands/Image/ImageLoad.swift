@@ -1,0 +1,53 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import GRPCCore
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct ImageLoad: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "load", abstract: "Load images from an archive: an OCI layout or docker save, plain, gzip or zstd.",
+    discussion: example(
+      "warren image load web.tar", "warren image load web.tar --node edge-1 --node edge-2", "docker save web | warren image load - --node edge-1"))
+
+  @Argument(help: "The archive, or - for standard input.", completion: .file()) var file: String
+  @Option(help: ArgumentHelp("A node to load it on (repeatable; default: the manager that is asked).", valueName: "id"), completion: .nodeNames)
+  var node: [String] = []
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let archive = try ArchiveFile(file)
+    if file == "-", node.count > 1 {
+      throw WarrenError(.invalidArgument, "standard input can be read once only; name an archive to load it on several nodes")
+    }
+    var images: [Warren_V1_Image] = []
+    let isTable = format.output == .table && !format.quiet
+    for (number, node) in (node.isEmpty ? [""] : node).enumerated() {
+      if number > 0, !archive.rewind() {
+        throw WarrenError(.invalidArgument, "\(file) can be read once only; name an archive to load it on several nodes")
+      }
+      let loaded = try await options.withClient { try await $0.loadImages(archive, on: node, options.streamOptions) }
+      images += loaded
+      if isTable { for image in loaded { Terminal.line("✓ Image loaded\(node.isEmpty ? "" : " on \(node)"): \(image.reference)") } }
+    }
+    if isTable { return }
+    Terminal.write(try Output.render(images, rows: images.map(ImageRow.init), format: format.output, quiet: format.quiet))
+  }
+}
+
+extension WarrenClient {
+  /// - Parameter node: empty means the manager that is asked.
+  func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
+    try await archive.reportingReadErrors {
+      try await stream { stub in
+        try await stub.loadImage(options: options) { writer in
+          try await writer.write(.with { $0.nodeID = node })
+          while let chunk = try archive.read() { try await writer.write(.with { $0.chunk = .init(chunk) }) }
+        }.images
+      }
+    }
+  }
+}

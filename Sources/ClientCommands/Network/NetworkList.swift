@@ -1,0 +1,36 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct NetworkList: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list", abstract: "List the networks.", discussion: example("warren network list"), aliases: ["ls"])
+
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["NAME", "INTERNAL", "SERVICES", "ID", "AGE"]
+    static let emptyText = "No networks found"
+    let network: Warren_V1_Network
+
+    var identifier: String { network.id }
+
+    var cells: [String] {
+      let services = network.services.count > 5 ? "\(network.services.count) services" : network.services.joined(separator: ",")
+      return [network.name, network.internal ? "yes" : "no", services.isEmpty ? "-" : services, network.id, TimeText.age(of: network.meta.createdAt)]
+    }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.show(client, kinds: [.network, .service]) {
+        let networks = try await client.allNetworks(options.callOptions)
+        return try Output.render(
+          networks, rows: networks.map(Row.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct NetworkPeers: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "peers", abstract: "Show how each node reaches the others.",
+    discussion: example(
+      "warren network peers", "warren network peers --node edge-3",
+      note: "A path is direct, relayed, unreachable, or idle when the two nodes have no network in common."))
+
+  @Option(help: ArgumentHelp("Only this node's peers.", valueName: "id"), completion: .nodeNames) var node: String?
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["NODE", "PEER", "PATH", "ENDPOINT", "HANDSHAKE", "RTT", "MTU"]
+    static let emptyText = "No peers found"
+    let peer: Warren_V1_Peer
+
+    var identifier: String { peer.peerID }
+
+    var cells: [String] {
+      let tenths = Duration(wire: peer.roundTrip).nanoseconds / 100_000
+      return [
+        peer.nodeID, peer.peerID, "\(peer.path)", !peer.relayID.isEmpty ? "via \(peer.relayID)" : peer.endpoint.isEmpty ? "-" : peer.endpoint,
+        peer.hasLastHandshake ? "\(TimeText.age(of: peer.lastHandshake)) ago" : "never", peer.hasRoundTrip ? "\(tenths / 10).\(tenths % 10)ms" : "-",
+        "\(peer.mtu)",
+      ]
+    }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      var noted: Set<String> = []
+      try await watching.poll {
+        let answer = try await client.call(needing: .networks) {
+          try await $0.listPeers(.with { $0.nodeID = node ?? "" }, options: options.callOptions)
+        }
+        for note in answer.notes where noted.insert(note).inserted { Terminal.note(TextTable.singleLine("warning: \(note)")) }
+        return try Output.render(
+          answer.peers, rows: answer.peers.map(Row.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct NodeRemove: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "remove", abstract: "Remove a node from the cluster.",
+    discussion: example(
+      "warren node remove edge-3", "warren node remove edge-3 --force",
+      note:
+        "Drain it first if it is up, or run 'warren leave' on it. Its tasks are replaced, and its daemon stops its containers and "
+        + "ends. It is refused if the other managers would lose their quorum."),
+    aliases: ["rm"])
+
+  @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
+  @Flag(help: "Even if it runs tasks, or the remaining managers lose their quorum.") var force = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      let request = Warren_V1_RemoveNodeRequest.with {
+        ($0.id, $0.force, $0.requestID) = (id, force, Identifier<RequestRecord>.random().rawValue)
+      }
+      let answer = try await client.call { try await $0.removeNode(request, options: options.callOptions) }
+      for note in answer.notes { Terminal.note("Note: \(note)") }
+      var isDone = !answer.underWay
+      if !isDone { isDone = try await MembershipWait(client: client).isGone(id) }
+      if format.quiet, format.output == .table { return Terminal.line(id) }
+      let text = isDone ? "✓ Node removed: \(id)\n" : "✓ Node is leaving: \(id); its own daemon says when it is out\n"
+      let result: Google_Protobuf_Struct = ["id": .init(stringValue: id), "removed": .init(boolValue: isDone)]
+      Terminal.write(try Output.render(result, text: text, format: format.output))
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct NodeRow: ListDisplayable {
+  static let header = ["ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "RUNTIME", "MESSAGE"]
+  static let emptyText = "No nodes found"
+
+  let node: Warren_V1_Node
+
+  var identifier: String { node.id }
+  var cells: [String] {
+    let resources = node.description_p.resources
+    let runtime = node.description_p.runtimeVersion
+    return [
+      node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus), ByteCount.text(resources.memoryBytes),
+      node.availability == .drain ? "drain" : "active", runtime.isEmpty ? "-" : runtime, node.explanation,
+    ]
+  }
+}
+
+extension Warren_V1_Node {
+  /// `degraded`: its worker is there, but its container runtime cannot be used.
+  var statusWord: String { state != .ready ? "down" : runtimeProblem.isEmpty ? "ready" : "degraded" }
+  /// Why the status is as it is.
+  var explanation: String {
+    if leaving { return "is being removed" }
+    let network = networkProblem.isEmpty ? "" : "outside the cluster network: \(networkProblem)"
+    return ([clockProblem] + (message.isEmpty ? [runtimeProblem, diskPressure, network] : [message])).filter { !$0.isEmpty }.joined(separator: "; ")
+  }
+
+  /// `manager,worker`.
+  var roleWords: String { roles.sorted { $0.rawValue < $1.rawValue }.map { $0 == .manager ? "manager" : "worker" }.joined(separator: ",") }
+}

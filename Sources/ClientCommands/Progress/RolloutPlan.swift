@@ -1,0 +1,52 @@
+import ClusterModel
+import WarrenAPI
+
+/// What an update would do, for `--plan`. Pure: found by making the change to a copy.
+struct RolloutPlan {
+  private let old: ClusterService
+  /// The service as it would be.
+  let new: ClusterService
+
+  init(of service: ClusterService, to spec: ServiceSpec, force: Bool, at time: Timestamp = .epoch) {
+    old = service
+    var changed = service
+    changed.spec = spec
+    changed.spec.task = service.spec.task
+    changed.update(to: spec.task, force: force, at: time)
+    new = changed
+  }
+
+  func text(tasks: [ClusterTask]) throws -> String {
+    var lines = try SpecFields.differences(old.spec, new.spec)
+    if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }
+    let replaced = tasks.filter { $0.desiredState == .running && $0.revision != new.revision }.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+    if new.revision == old.revision || replaced.isEmpty {
+      lines.append("No task would be replaced.")
+    } else {
+      lines.append(Self.words(for: Set(replaced.map(\.displayName)).count, new, replacing: old.spec.task, tasks: replaced))
+      for task in replaced {
+        lines.append("  \(task.displayName)  \(task.nodeID?.rawValue ?? "-")  revision \(task.revision) → \(new.revision)")
+      }
+    }
+    if let (before, after) = Self.replicas(old, new) {
+      lines.append(after > before ? "\(after - before) would be added." : "\(before - after) would be stopped.")
+    }
+    return lines.map { $0 + "\n" }.joined()
+  }
+
+  /// How so many tasks would be replaced.
+  private static func words(for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]) -> String {
+    let tasks = slots == 1 ? "1 task" : "\(slots) tasks"
+    if service.rollout?.isBlueGreen == true { return "\(tasks) would start beside the old ones, and take over with 'warren service promote':" }
+    let (order, reason) = service.spec.order(
+      of: service.spec.update, replacing: [old], anonymousVolume: replaced.flatMap(\.status.anonymousVolumes).first)
+    let share = service.rollout?.share(of: slots).map { ", \($0) of them until 'warren service promote'" } ?? ""
+    return "\(tasks) would be replaced\(share), \(min(slots, service.spec.update.slotsAtOnce(of: slots))) at a time, "
+      + (order == .startFirst ? "start-first" : "stop-first") + (reason.map { " because \($0)" } ?? "") + ":"
+  }
+
+  private static func replicas(_ old: ClusterService, _ new: ClusterService) -> (Int, Int)? {
+    guard let before = old.spec.mode.replicas, let after = new.spec.mode.replicas, before != after else { return nil }
+    return (before, after)
+  }
+}

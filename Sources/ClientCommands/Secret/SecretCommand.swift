@@ -1,0 +1,40 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+
+/// Secrets and configs have the same verbs, which are generic over this.
+protocol SecretNoun: AsyncParsableCommand {
+  static var kind: ClusterSecret.Kind { get }
+  /// A name and a file, for examples.
+  static var sample: (name: String, file: String) { get }
+}
+
+extension SecretNoun {
+  static var verbs: [any ParsableCommand.Type] {
+    [SecretCreate<Self>.self, SecretUpdate<Self>.self, SecretList<Self>.self, SecretInspect<Self>.self, SecretDelete<Self>.self]
+  }
+
+  /// `Secret`, `Config`.
+  static var title: String { kind.noun.prefix(1).uppercased() + kind.noun.dropFirst() }
+}
+
+struct SecretCommand: SecretNoun {
+  static let kind = ClusterSecret.Kind.secret
+  static let sample = (name: "db-password", file: "password.txt")
+  static let configuration = CommandConfiguration(
+    commandName: "secret", abstract: "Keep passwords and keys for services; their values are never shown again.",
+    discussion: example(
+      "warren secret create db-password password.txt", "warren service create db --image postgres --secret db-password"),
+    subcommands: verbs)
+}
+
+struct ConfigCommand: SecretNoun {
+  static let kind = ClusterSecret.Kind.config
+  static let sample = (name: "site", file: "site.conf")
+  static let configuration = CommandConfiguration(
+    commandName: "config", abstract: "Keep configuration files for services.",
+    discussion: example(
+      "warren config create site site.conf",
+      "warren service create web --image nginx --config site,target=/etc/nginx/conf.d/default.conf"),
+    subcommands: verbs)
+}

@@ -1,0 +1,26 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+
+/// Reads the value of a secret. Values are never arguments, which every user of the machine could see.
+enum SecretInput {
+  /// - Parameter path: `-` for standard input.
+  static func read(_ path: String, for kind: ClusterSecret.Kind) throws -> Data {
+    let isInput = path == "-"
+    if isInput, Terminal.Stream.input.isTerminal { Terminal.note("Type the value, and end it with Ctrl-D.") }
+    let bytes: [UInt8]
+    do { bytes = try InputFile.read(isInput ? nil : path, upTo: kind.maximumBytes + 1) } catch {
+      // Without the path: it may be the value, given in the wrong place.
+      throw WarrenError(
+        .invalidArgument,
+        "the file for the \(kind.noun) cannot be read; \(String(cString: strerror(error.code))); name a file, or - for standard input")
+    }
+    try kind.validate(size: bytes.count)
+    // Most likely a command that failed, or a variable that is not set.
+    if bytes.isEmpty, kind != .config {
+      throw WarrenError(.invalidArgument, "\(isInput ? "standard input" : path) is empty; nothing was stored; give a value")
+    }
+    return Data(bytes)
+  }
+}

@@ -1,0 +1,28 @@
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// Prints log lines: what a container wrote to its standard error goes to ours.
+struct LogPrinter: Sendable {
+  let format: OutputFormat
+  let timestamps: Bool
+  /// Start each line with the name of its task.
+  let prefix: Bool
+
+  func print(_ request: Warren_V1_ServiceLogsRequest, _ options: GlobalOptions) async throws {
+    if request.follow { Terminal.endWithReader() }
+    try await LogSubscription {
+      try Terminal.show(bytes: line($0), to: $0.stream == .stderr && format == .table ? .error : .output)
+    } onNote: {
+      Terminal.note("Note: \($0)")
+    }.run(request, options.streamOptions) { try await options.withClient($0) }
+  }
+
+  /// The container's bytes as they are: they need not be text.
+  func line(_ entry: Warren_V1_LogEntry) throws -> [UInt8] {
+    guard format == .table else { return Array(try Output.renderItem(entry, text: "", format: format).utf8) }
+    let task = entry.slot > 0 ? "\(entry.serviceName).\(entry.slot)" : "\(entry.serviceName).\(entry.nodeID)"
+    let start = (prefix ? "\(task) | " : "") + (timestamps ? "\(TimeText.rfc3339(entry.at)) " : "")
+    return Array(start.utf8) + Array(entry.line) + [UInt8(ascii: "\n")]
+  }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
+  static let configuration = CommandConfiguration(
+    commandName: "create", abstract: "Create a service, and wait until it runs.",
+    discussion: example(
+      "warren service create web --image nginx --replicas 3 --publish 8088:80",
+      "warren service create job --image alpine --restart none -- sh -c 'echo hello'",
+      note: "Sizes are powers of 1024 (64MiB, 1g), durations like 500ms, 10s or 1m30s. What follows -- replaces the image's command."))
+
+  @Argument(help: "Name of the service; with --name, its image.") var name: String
+  @Option(name: .customLong("name"), help: ArgumentHelp("Name of the service, as with Docker: --name web nginx.", valueName: "name"))
+  var dockerName: String?
+  @Option(
+    help: ArgumentHelp("Set the variables of a file of KEY=VALUE lines, read as by Docker (repeatable).", valueName: "file"), completion: .file())
+  var envFile: [String] = []
+  @OptionGroup(title: "Container") var container: FieldOptions<Self, ContainerSection>
+  @OptionGroup(title: "Placement and policies") var policies: FieldOptions<Self, PolicySection>
+  @OptionGroup(title: "Health") var health: FieldOptions<Self, HealthSection>
+  @OptionGroup(title: "Updates") var rollouts: FieldOptions<Self, RolloutSection>
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  static func options(for field: ServiceField) -> [FieldOption] { FieldOption.create(field) }
+
+  func validate() throws {
+    let image: String
+    do { image = try spec().task.container.image } catch { throw ValidationError("\(error)") }
+    if image.isEmpty { throw ValidationError("Missing expected argument '--image <image>'") }
+    if dockerName != nil, image != name { throw ValidationError("with --name the argument is the image; leave --image out") }
+  }
+
+  /// Everything that was asked for, as one value.
+  func spec(fileVariables: [String] = []) throws -> ServiceSpec {
+    var spec = ServiceSpec(name: dockerName ?? name, task: TaskSpec(container: ContainerSpec(image: dockerName == nil ? "" : name)))
+    spec.task.container.env = fileVariables
+    try applyFields(to: &spec)
+    return spec
+  }
+
+  func run() async throws {
+    let spec = try spec(fileVariables: try envFile.flatMap(DocumentReader.system.variables(inRawFile:)))
+    try spec.validate(checkingImage: ImageText.check)
+    try await options.withClient { client in
+      _ = try await client.prepared(spec, options.callOptions)
+      var request = Warren_V1_CreateServiceRequest()
+      request.spec = spec.wire
+      request.requestID = RequestRecord.ID.random().rawValue
+      let service = try await client.call { try await $0.createService(request, options: options.callOptions) }.service
+      if format.quiet, format.output == .table {
+        Terminal.line(service.id)
+      } else {
+        Terminal.write(
+          try Output.render(service, text: Self.text(service) + service.assignedPortLines.map { $0 + "\n" }.joined(), format: format.output))
+      }
+      guard !waiting.detach else { return }
+      try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
+        .wait(for: ServiceProgress(name: spec.name, goal: .running(replicas: spec.mode.replicas)))
+      try await client.noteAnonymousVolumes(of: service, options.callOptions)
+    }
+  }
+
+  /// Scripts of the Go original read these lines: they stay as they are.
+  static func text(_ service: Warren_V1_Service) -> String {
+    let replicas = service.spec.isGlobal ? "one on every node" : "\(service.spec.replicated.replicas)"
+    return """
+      ✓ Service created: \(service.spec.name)
+        ID: \(service.id)
+        Image: \(service.spec.task.container.image)
+        Replicas: \(replicas)
+
+      """
+  }
+}

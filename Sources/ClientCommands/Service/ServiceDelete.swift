@@ -1,0 +1,61 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+struct ServiceDelete: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "delete", abstract: "Stop and remove services.",
+    discussion: example("warren service delete web", "warren service delete web db --detach"),
+    aliases: ["rm"])
+
+  @Argument(help: "Names or ids of services.", completion: .serviceNames) var names: [String]
+  @Flag(help: "Also delete their anonymous volumes. Named volumes are always kept.") var volumes = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var format: OutputOptions
+
+  func validate() throws {
+    if volumes, waiting.detach { throw ValidationError("--volumes has to wait until the tasks are gone; leave --detach out") }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      // A name that is wrong is found out before anything is deleted.
+      var services: [Warren_V1_Service] = []
+      for name in names { services.append(try await client.service(name, options.callOptions)) }
+      let all = try await client.volumesIfAny(options.callOptions)
+      for service in services {
+        try await delete(service, client)
+        try await client.finish(all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }, options.callOptions) {
+          volumes && $0.owner.serviceID == service.id
+        }
+      }
+    }
+  }
+
+  private func delete(_ service: Warren_V1_Service, _ client: WarrenClient) async throws {
+    let answer = try await client.delete(service, options.callOptions)
+    if !waiting.detach { try await client.waitUntilGone(service, options) }
+    if format.quiet, format.output == .table { return Terminal.line(service.id) }
+    Terminal.write(try Output.render(answer, text: "✓ Service deleted: \(service.spec.name)\n", format: format.output))
+  }
+}
+
+extension WarrenClient {
+  /// The tasks go first, the service's record with the last of them; only then is its name free again.
+  func waitUntilGone(_ service: Warren_V1_Service, _ options: GlobalOptions) async throws {
+    let deadline = ContinuousClock.now + options.convergenceTimeout
+    try await ConvergenceWait(client: self, serviceID: service.id, timeout: options.convergenceTimeout)
+      .wait(for: ServiceProgress(name: service.spec.name, goal: .gone))
+    while ContinuousClock.now < deadline {
+      do { _ = try await self.service(service.id, options.callOptions) } catch let error
+        where ErrorKind(error) == .notFound
+      { return }
+      try await Task.sleep(for: .milliseconds(30))
+    }
+    throw WarrenError(.deadlineExceeded, "\(service.spec.name) was not gone in time; it goes on being deleted, see 'warren service list'")
+  }
+}

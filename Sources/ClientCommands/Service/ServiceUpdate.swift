@@ -1,0 +1,105 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import GRPCCore
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
+  static let configuration = CommandConfiguration(
+    commandName: "update", abstract: "Change a service, and replace its tasks a few at a time.",
+    discussion: example(
+      "warren service update web --image nginx:1.27", "warren service update web --env-add LOG=debug --update-parallelism 25%",
+      "warren service update web --image nginx:1.28 --plan",
+      note: "Only what is given changes. Tasks are replaced when their template changes, or with --force. What follows -- replaces the command."))
+
+  @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
+  @OptionGroup(title: "Container") var container: FieldOptions<Self, ContainerSection>
+  @OptionGroup(title: "Placement and policies") var policies: FieldOptions<Self, PolicySection>
+  @OptionGroup(title: "Health") var health: FieldOptions<Self, HealthSection>
+  @OptionGroup(title: "Updates") var rollouts: FieldOptions<Self, RolloutSection>
+  @Flag(help: "Replace all tasks even if nothing changes, and resolve the image's tag again.") var force = false
+  @Flag(help: "Replace all tasks, with new anonymous volumes. The old ones are kept.") var renewAnonymousVolumes = false
+  @Flag(help: "Let replicas that are pinned to a node which is down, draining or removed start elsewhere.") var releasePins = false
+  @Flag(help: "Show what would change, task by task, and change nothing.") var plan = false
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  /// Another change in between is not overwritten, but read and added to.
+  private static let tries = 5
+
+  static func options(for field: ServiceField) -> [FieldOption] { FieldOption.update(field) }
+
+  func run() async throws {
+    try await options.withClient { client in
+      for attempt in 1... {
+        let old = try ClusterService(wire: try await client.service(name, options.callOptions))
+        let spec = try changed(old.spec)
+        let pinned = try await client.prepared(spec, options.callOptions)
+        let force = try force || renewAnonymousVolumes || resolvesAgain(old)
+        if plan { return try await show(RolloutPlan(of: old, to: pinned, force: force, at: .now), of: old, client) }
+        do {
+          return try await update(old, to: spec, force: force, client)
+        } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
+      }
+    }
+  }
+
+  private func changed(_ old: ServiceSpec) throws -> ServiceSpec {
+    var spec = old
+    try applyFields(to: &spec)
+    try spec.validate(checkingImage: ImageText.check)
+    return spec
+  }
+
+  /// Whether `--image` names the tag that the service is pinned for. Only a new revision asks the registry again.
+  private func resolvesAgain(_ old: ClusterService) throws -> Bool {
+    var given = old.spec
+    given.task.container.image = ""
+    try applyFields(to: &given)
+    let image = given.task.container.image
+    return image == old.spec.task.container.image && !image.contains("@") && old.imageDigests[old.revision] != nil
+  }
+
+  private func show(_ plan: RolloutPlan, of service: ClusterService, _ client: WarrenClient) async throws {
+    let tasks = try await client.allTasks(service: service.id.rawValue, currentOnly: true, options.callOptions)
+    let text = try plan.text(tasks: tasks.map { try ClusterTask(wire: $0) })
+    Terminal.write(try Output.render(plan.new.wire, text: text, format: format.output))
+  }
+
+  private func update(_ old: ClusterService, to spec: ServiceSpec, force: Bool, _ client: WarrenClient) async throws {
+    var request = Warren_V1_UpdateServiceRequest()
+    request.id = old.id.rawValue
+    request.version = old.meta.version
+    request.spec = spec.wire
+    (request.force, request.renewAnonymousVolumes, request.releasePins) = (force, renewAnonymousVolumes, releasePins)
+    request.requestID = RequestRecord.ID.random().rawValue
+    var service = try await client.call { [request] in try await $0.updateService(request, options: options.callOptions) }.service
+    let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
+    if !waiting.detach {
+      // One that is paused has not succeeded because it is asked for again.
+      if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
+        service = try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
+      } else if spec.mode != old.spec.mode || releasePins {
+        try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
+          .wait(for: ServiceProgress(name: service.spec.name, goal: .running(replicas: spec.mode.replicas)))
+      }
+    }
+    try report(service, from: old, replaced: isRollout)
+  }
+
+  private func report(_ service: Warren_V1_Service, from old: ClusterService, replaced: Bool) throws {
+    if format.quiet, format.output == .table { return Terminal.line(service.id) }
+    let name = service.spec.name
+    let isStaged = service.rollout.state == .staged
+    var text = waiting.detach && replaced ? "Update of \(name) has begun\n" : isStaged ? "✓ Update staged: \(name)\n" : "✓ Service updated: \(name)\n"
+    if replaced {
+      text += "  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n" + service.whatNext
+    } else {
+      text += "  No task had to be replaced\n"
+    }
+    Terminal.write(try Output.render(service, text: text, format: format.output))
+  }
+}

@@ -1,0 +1,9 @@
+import ArgumentParser
+import CommandKit
+
+struct StackCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stack", abstract: "Run applications from Compose files.",
+    discussion: example("warren stack deploy", "warren stack deploy -c compose.yaml shop", "warren stack ps shop"),
+    subcommands: [StackDeploy.self, StackList.self, StackServices.self, StackPs.self, StackLogs.self, StackConfig.self, StackDelete.self])
+}

@@ -1,0 +1,27 @@
+import ArgumentParser
+import CommandKit
+import Manifests
+
+struct StackDeploy: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "deploy", abstract: "Create or update a stack from Compose files, and wait until it runs.",
+    discussion: example(
+      "warren stack deploy", "warren stack deploy -c compose.yaml -c production.yaml shop --prune", "warren stack deploy --dry-run",
+      note: "Services, networks, volumes, secrets and configs change in one transaction. Unchanged ones are not touched."),
+    aliases: ["up"])
+
+  @OptionGroup var stack: StackFiles
+  @OptionGroup var compose: ComposeOptions
+  @OptionGroup var deploying: DeployOptions
+  @Flag(help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.") var prune = false
+  // Logins are the cluster's, so Swarm's flag has nothing to do.
+  @Flag(help: .hidden) var withRegistryAuth = false
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let set = try compose.reader.readStack(stack.name, from: try stack.sources(compose.reader))
+    try await Deployment(declared: set, deploying: deploying, waiting: waiting, options: options, format: format, prunes: prune).run()
+  }
+}

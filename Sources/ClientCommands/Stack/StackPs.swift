@@ -1,0 +1,29 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct StackPs: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "ps", abstract: "List the tasks of a stack.", discussion: example("warren stack ps shop --watch"))
+
+  @Argument(help: "Name of the stack.") var name: String
+  @Flag(name: .shortAndLong, help: "Show tasks that were replaced or stopped, too.") var all = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.show(client, kinds: [.task, .node]) {
+        let services = try await client.services(ofStack: name, options.callOptions)
+        let ids = Set(services.map(\.id))
+        let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions).filter { ids.contains($0.serviceID) }
+        let rows = TaskRow.rows(tasks, nodes: try await client.allNodes(options.callOptions))
+        let text = try Output.render(tasks, rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        guard format.output == .table, !format.quiet else { return text }
+        return text + services.filter { !$0.waitingFor.isEmpty }.map { "\($0.spec.name) \($0.waitingWords)\n" }.joined()
+      }
+    }
+  }
+}

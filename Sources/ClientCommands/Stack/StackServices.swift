@@ -1,0 +1,23 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+
+struct StackServices: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "services", abstract: "List the services of a stack.", discussion: example("warren stack services shop"))
+
+  @Argument(help: "Name of the stack.") var name: String
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.show(client, kinds: [.service, .task]) {
+        let services = try await client.services(ofStack: name, options.callOptions)
+        return try Output.render(
+          services, rows: services.map(ServiceRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

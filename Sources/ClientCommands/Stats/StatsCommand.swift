@@ -1,0 +1,82 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Foundation
+import WarrenAPI
+import WarrenProto
+
+struct StatsCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stats", abstract: "Show the CPU, memory, network and disk usage of services, tasks or nodes.",
+    discussion: example(
+      "warren stats", "warren stats shop --by task", "warren stats --by node --no-stream -o json",
+      note: "100% CPU is one core. Memory includes the page cache. Network and disk are totals since the containers started."))
+
+  @Argument(help: "Only this service or stack.", completion: .serviceNames) var name: String?
+  @Option(help: "What a row is (default: task for one service, else service).") var by: UsageMeter.Grouping?
+  @Flag(help: "Print one sample and exit. This is the default when the output is not a terminal.") var noStream = false
+  @Flag(name: [.customShort("w"), .long], help: "Keep printing samples, also when the output is not a terminal.") var watch = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["NAME", "NODE", "TASKS", "CPU", "MEMORY / LIMIT", "NET IN / OUT", "DISK READ / WRITE", "PIDS"]
+    static let emptyText = "No running tasks found"
+    let usage: Warren_V1_Usage
+
+    var identifier: String { usage.taskID.isEmpty ? usage.name : usage.taskID }
+
+    var cells: [String] {
+      [
+        usage.name, usage.nodeID.isEmpty ? "-" : usage.nodeID, "\(usage.tasks)",
+        usage.hasCpuPercent ? String(format: "%.1f%%", usage.cpuPercent) : "-",
+        "\(ByteCount.text(usage.memoryBytes)) / \(usage.memoryLimitBytes > 0 ? ByteCount.text(usage.memoryLimitBytes) : "-")",
+        "\(ByteCount.text(usage.networkReceivedBytes)) / \(ByteCount.text(usage.networkSentBytes))",
+        "\(ByteCount.text(usage.diskReadBytes)) / \(ByteCount.text(usage.diskWrittenBytes))", "\(usage.processes)",
+      ]
+    }
+  }
+
+  func validate() throws {
+    if noStream, watch { throw ValidationError("--no-stream and --watch contradict each other; leave one out") }
+  }
+
+  func run() async throws {
+    var watching = try WatchOptions.parse([])
+    watching.watch = watch || (!noStream && format.output == .table && Terminal.size(of: .output) != nil)
+    try await options.withClient(patience: .seconds(watching.watch ? 15 : 2)) { client in
+      let (services, grouping) = try await selection(client)
+      var meter = UsageMeter()
+      var noted: Set<String> = []
+      // A rate takes two samples.
+      meter.add(try await client.usage(options.callOptions).usage)
+      try await Task.sleep(for: .seconds(1))
+      try await watching.poll {
+        let answer = try await client.usage(options.callOptions)
+        meter.add(answer.usage)
+        let notes = answer.notes.map { TextTable.singleLine("warning: \($0)") }
+        let rows = meter.rows(by: grouping, of: services)
+        let isScreen = Terminal.Stream.output.takesStyles
+        let text = try Output.render(rows, rows: rows.map(Row.init), format: format.output, quiet: format.quiet, bold: isScreen)
+        // Each sample clears the screen.
+        if watching.watch, isScreen { return text + notes.map { $0 + "\n" }.joined() }
+        for note in notes where noted.insert(note).inserted { Terminal.note(note) }
+        return text
+      }
+    }
+  }
+
+  private func selection(_ client: WarrenClient) async throws -> (Set<String>?, UsageMeter.Grouping) {
+    guard let name else { return (nil, by ?? .service) }
+    do {
+      let service = try await client.service(name, options.callOptions)
+      return ([service.spec.name], by ?? .task)
+    } catch let error as WarrenError where error.code == .notFound {
+      let members = try await client.allServices(options.callOptions).filter { $0.stack == name }
+      if members.isEmpty { throw WarrenError(.notFound, "there is no service or stack \(name); see: warren service list") }
+      return (Set(members.map(\.spec.name)), by ?? .service)
+    }
+  }
+}
+
+extension UsageMeter.Grouping: Choice {}

@@ -1,0 +1,35 @@
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct TaskRow: ListDisplayable {
+  static let header = ["ID", "NAME", "NODE", "STATE", "SINCE", "RESTARTS", "ADDRESS", "MESSAGE"]
+  static let emptyText = "No tasks found"
+
+  let task: Warren_V1_Task
+  var node: Warren_V1_Node?
+
+  var identifier: String { task.id }
+  var cells: [String] {
+    let status = task.status
+    return [
+      task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
+      status.address.isEmpty ? "-" : status.address, explanation,
+    ]
+  }
+
+  /// What waits for its node's runtime, or was not heard of since its node is down, has nothing else to say.
+  private var explanation: String {
+    let words = task.status.explanation
+    guard words.isEmpty, !task.status.state.isTerminal, let node else { return words }
+    if node.state == .down { return "node \(node.id) is down" + (task.isPinned ? "; it waits, because \(task.pinnedData) is there" : "") }
+    guard task.status.state == .running else { return node.runtimeProblem }
+    let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address
+    return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote
+  }
+
+  static func rows(_ tasks: [Warren_V1_Task], nodes: [Warren_V1_Node]) -> [TaskRow] {
+    let nodes = Dictionary(nodes.map { ($0.id, $0) }) { first, _ in first }
+    return tasks.map { TaskRow(task: $0, node: nodes[$0.nodeID]) }
+  }
+}

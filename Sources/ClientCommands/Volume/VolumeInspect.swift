@@ -1,0 +1,24 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct VolumeInspect: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "inspect", abstract: "Show everything about a volume.", discussion: example("warren volume inspect pgdata"))
+
+  @Argument(help: "Name or id.", completion: .volumeNames) var name: String
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let volume = try await options.withClient { try await $0.volume(name, options.callOptions) }
+    let row = VolumeRow(volume: volume)
+    let head = [
+      ("Name", volume.name), ("ID", volume.id), ("Node", volume.nodeID), ("Services", volume.services.joined(separator: ", ")),
+      ("Size", row.size), ("Note", row.note),
+    ]
+    try format.print(volume, id: volume.id, text: try Details.text(volume, head: head))
+  }
+}

@@ -1,0 +1,29 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct VolumeRelease: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "release", abstract: "Give up a volume's data, so that its tasks start on any node with an empty one.",
+    discussion: example(
+      "warren volume release pgdata", note: "For a node that is lost. The data stays on its disk, and is listed as unknown if the node returns."))
+
+  @Argument(help: "Name or id.", completion: .volumeNames) var name: String
+  @OptionGroup var confirmation: Confirmation
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      let volume = try await client.volume(name, options.callOptions)
+      if !volume.nodeID.isEmpty {
+        try confirmation.require("Give up the data of \(volume.name) on node \(volume.nodeID), and start its tasks with an empty volume?")
+      }
+      let request = Warren_V1_ReleaseVolumeRequest.with { ($0.id, $0.requestID) = (volume.id, RequestRecord.ID.random().rawValue) }
+      let released = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }.volume
+      try format.print(released, id: volume.id, text: "✓ Volume released: \(volume.name)\n")
+    }
+  }
+}

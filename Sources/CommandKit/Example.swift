@@ -1,0 +1,4 @@
+/// The example every command shows in its help.
+package func example(_ lines: String..., note: String? = nil) -> String {
+  (note.map { "\($0)\n\n" } ?? "") + "Example:" + lines.map { "\n  \($0)" }.joined()
+}

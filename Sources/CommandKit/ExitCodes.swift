@@ -1,0 +1,76 @@
+package import ArgumentParser
+import ClusterModel
+import GRPCCore
+import Manifests
+
+/// The process's exit status: a contract with scripts.
+package enum ExitCodes {
+  package static let failed: Int32 = 1
+  static let usage: Int32 = 2
+  static let notFound: Int32 = 3
+  static let conflict: Int32 = 4
+  static let unavailable: Int32 = 5
+  static let timedOut: Int32 = 6
+  static let denied: Int32 = 7
+  /// As shells report a death by SIGINT.
+  package static let interrupted: Int32 = 130
+
+  static func code(of code: WarrenError.Code) -> Int32 {
+    switch code {
+    case .invalidArgument: usage
+    case .notFound: notFound
+    case .alreadyExists, .conflict: conflict
+    case .permissionDenied, .unauthenticated: denied
+    case .unavailable: unavailable
+    case .deadlineExceeded: timedOut
+    case .cancelled: interrupted
+    case .resourceExhausted, .failedPrecondition, .unimplemented, .dataLoss, .internalError: failed
+    }
+  }
+
+  static func code(of code: RPCError.Code) -> Int32 {
+    switch code {
+    case .invalidArgument, .outOfRange: usage
+    case .notFound: notFound
+    case .alreadyExists, .aborted: conflict
+    case .permissionDenied, .unauthenticated: denied
+    case .unavailable: unavailable
+    case .deadlineExceeded: timedOut
+    case .cancelled: interrupted
+    default: failed
+    }
+  }
+
+  /// What to print (nil: nothing) and the status to exit with. `root` formats errors of the argument parser.
+  package static func outcome(of error: any Error, root: any ParsableCommand.Type) -> (message: String?, code: Int32) {
+    switch error {
+    case let error as WarrenError: return ("error: \(flat(error.description))", code(of: error.code))
+    case let error as DocumentError: return ("error: \(flat(error.description))", usage)
+    case let error as RPCError: return ("error: \(flat(error.message))", code(of: error.code))
+    case let error as ExitCode: return (nil, error.rawValue)
+    case is CancellationError: return ("error: interrupted", interrupted)
+    default: break
+    }
+    let parsed = root.exitCode(for: error)
+    if parsed == .success { return (root.fullMessage(for: error), 0) }
+    guard parsed == .validationFailure else { return ("error: \(flat(root.message(for: error)))", failed) }
+    // The first line says what is wrong; usage and suggestions would make several lines of it.
+    let lines = root.fullMessage(for: error).split(separator: "\n").map(String.init)
+    var message = root.message(for: error)
+    if message.hasSuffix(".") { message.removeLast() }
+    let help = lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description } ?? "'\(root._commandName) --help' for more"
+    // What was typed may be one half of a token that was copied with a blank in it.
+    return ("error: \(flat(message, hiding: 16)); see \(help)", usage)
+  }
+
+  private static func flat(_ text: String, hiding length: Int = 41) -> String {
+    withoutTokens(TextTable.singleLine(text).split(separator: " ", omittingEmptySubsequences: true).joined(separator: " "), from: length)
+  }
+
+  /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest but for what stands before that.
+  /// - Parameter length: of the shortest hexadecimal number that is taken for one. Serial numbers have up to 40 characters.
+  private static func withoutTokens(_ text: String, from length: Int) -> String {
+    text.split { !$0.isHexDigit }.filter { $0.count >= length && !text[..<$0.startIndex].hasSuffix("sha256:") }
+      .reduce(text) { $0.replacing($1, with: "<token>") }
+  }
+}

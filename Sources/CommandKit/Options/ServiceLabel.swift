@@ -1,0 +1,8 @@
+import Manifests
+
+package struct ServiceLabel: Sendable {
+  package let key: String
+  package let value: String
+
+  package init(parsing text: String) throws { (key, value) = try KeyValue.parseLabel(text) }
+}

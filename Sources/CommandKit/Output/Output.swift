@@ -1,0 +1,84 @@
+package import SwiftProtobuf
+import WarrenAPI
+import Yams
+
+/// The one place that turns API messages into what is printed.
+package enum Output {
+  /// A list. JSON and YAML are arrays of the API's messages; `quiet` prints one identifier a line.
+  package static func render<Row: ListDisplayable>(
+    _ payload: [some Message], rows: [Row], format: OutputFormat, quiet: Bool = false, bold: Bool = false
+  ) throws -> String {
+    switch format {
+    case .json: return PrettyJSON.format(try array(payload)) + "\n"
+    // Item by item: Yams takes quadratic time for one long document.
+    case .yaml: return try payload.isEmpty ? yaml("[]") : payload.map { try yaml(try array([$0])) }.joined()
+    case .table where quiet: return rows.map { $0.identifier + "\n" }.joined()
+    case .table where rows.isEmpty: return Row.emptyText + "\n"
+    case .table: return TextTable.render(header: Row.header, rows: rows.map(\.cells), bold: bold)
+    }
+  }
+
+  /// One object; `text` is its form for people.
+  package static func render(_ message: some Message, text: String, format: OutputFormat) throws -> String {
+    switch format {
+    case .json: PrettyJSON.format(try json(message)) + "\n"
+    case .yaml: try yaml(try json(message))
+    case .table: SafeText.lines(text)
+    }
+  }
+
+  /// One item of a stream: JSON in one line, YAML as a document of its own.
+  package static func renderItem(_ message: some Message, text: String, format: OutputFormat) throws -> String {
+    switch format {
+    case .json: try json(message) + "\n"
+    case .yaml: "---\n" + (try yaml(try json(message)))
+    case .table: text
+    }
+  }
+
+  static func json(_ message: some Message) throws -> String {
+    // Its fields come in a random order otherwise.
+    if let object = message as? Google_Protobuf_Struct {
+      let fields = object.fields.sorted { $0.key < $1.key }
+      return "{" + (try fields.map { try json(Google_Protobuf_Value(stringValue: $0.key)) + ":" + json($0.value) }.joined(separator: ","))
+        + "}"
+    }
+    var options = JSONEncodingOptions()
+    options.useDeterministicOrdering = true
+    return SafeText.escaped(try message.jsonString(options: options))
+  }
+
+  static func array(_ messages: [some Message]) throws -> String {
+    "[" + (try messages.map(json).joined(separator: ",")) + "]"
+  }
+
+  /// YAML is a superset of JSON, so the JSON form is read as YAML and written again in block style.
+  package static func yaml(_ json: String) throws -> String {
+    guard let node = try Yams.compose(yaml: json) else { return "" }
+    return SafeText.escaped(try Yams.serialize(node: blockStyle(node), width: -1, allowUnicode: true))
+  }
+
+  private static func blockStyle(_ node: Node) -> Node {
+    switch node {
+    case .scalar(let scalar): return .scalar(plainIfSafe(scalar))
+    case .sequence(var sequence):
+      let items = sequence.map(blockStyle)
+      sequence = Node.Sequence(items, sequence.tag, items.isEmpty ? .flow : .block)
+      return .sequence(sequence)
+    case .mapping(let mapping):
+      let pairs = mapping.map { (blockStyle($0.key), blockStyle($0.value)) }
+      return .mapping(Node.Mapping(pairs, mapping.tag, pairs.isEmpty ? .flow : .block))
+    case .alias: return node
+    }
+  }
+
+  /// Drops the quotes JSON needs where YAML reads the same string without them.
+  private static func plainIfSafe(_ scalar: Node.Scalar) -> Node.Scalar {
+    guard scalar.style == .doubleQuoted, !scalar.string.unicodeScalars.contains(where: { $0 != "\n" && SafeText.isUnsafe($0) }),
+      Resolver.default.resolveTag(of: .scalar(.init(scalar.string, .implicit, .plain))) == .str
+    else {
+      return scalar
+    }
+    return Node.Scalar(scalar.string, scalar.tag, .any)
+  }
+}

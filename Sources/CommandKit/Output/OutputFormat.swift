@@ -1,0 +1,3 @@
+package enum OutputFormat: String, Choice {
+  case table, json, yaml
+}

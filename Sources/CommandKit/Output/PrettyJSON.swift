@@ -1,0 +1,49 @@
+/// Lays compact JSON out over lines, two spaces a level, keeping the order of keys. The input must be valid JSON.
+package enum PrettyJSON {
+  package static func format(_ compact: String) -> String {
+    // Not a UnicodeScalarView, which copies itself whenever a sequence is appended.
+    var output = ""
+    var depth = 0
+    var inString = false
+    var escaped = false
+    var previous: Unicode.Scalar = " "
+    var isFirst: Bool { previous == "{" || previous == "[" }
+    func newline() -> String { "\n" + String(repeating: "  ", count: depth) }
+    // Not by characters: a quote and an accent behind it are one, which is no quote.
+    for scalar in compact.unicodeScalars {
+      if inString {
+        output.unicodeScalars.append(scalar)
+        if escaped {
+          escaped = false
+        } else if scalar == "\\" {
+          escaped = true
+        } else if scalar == "\"" {
+          inString = false
+        }
+        previous = scalar
+        continue
+      }
+      switch scalar {
+      case " ", "\n", "\t", "\r": continue
+      case "{", "[":
+        if isFirst { output += newline() }
+        output.unicodeScalars.append(scalar)
+        depth += 1
+      case "}", "]":
+        depth -= 1
+        if !isFirst { output += newline() }
+        output.unicodeScalars.append(scalar)
+      case ",":
+        output.unicodeScalars.append(scalar)
+        output += newline()
+      case ":": output += ": "
+      default:
+        if isFirst { output += newline() }
+        output.unicodeScalars.append(scalar)
+        inString = scalar == "\""
+      }
+      previous = scalar
+    }
+    return output
+  }
+}

@@ -1,0 +1,128 @@
+import ClusterModel
+import GRPCCore
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// Sends one browser the API's messages as JSON. A part is sent whole whenever it has changed; `failure` says that one could not be read.
+struct DashboardFeeds: Sendable {
+  let cluster: DashboardCluster
+  let send: DashboardBackend.Send
+
+  private var call: CallOptions { cluster.call }
+
+  func overview() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask {
+        await part("objects", watching: [], every: .seconds(5)) { client in
+          async let nodes = client.allNodes(call)
+          async let services = client.allServices(call)
+          async let tasks = client.allTasks(service: "", currentOnly: true, call)
+          return try await ObjectsEvent(nodes: nodes, services: services, tasks: tasks).json()
+        }
+      }
+      group.addTask {
+        await part("secrets", watching: [.secret, .config, .registry, .service], every: .seconds(60)) { client in
+          var all: [Warren_V1_Secret] = []
+          for kind in [ClusterSecret.Kind.secret, .config, .registry] { all += try await client.allSecrets(kind, call) }
+          return try all.map(EncodableMessage.init).json()
+        }
+      }
+      group.addTask {
+        await part("managers", every: .seconds(1)) { client in
+          try await client.call { try await $0.getClusterInfo(Warren_V1_GetClusterInfoRequest(), options: call) }.json()
+        }
+      }
+      group.addTask {
+        var meter = UsageMeter()
+        await part("usage", every: .seconds(2)) { client in
+          meter.add(try await client.usage(call).usage)
+          return try UsageEvent(meter).json()
+        }
+      }
+    }
+  }
+
+  func peers() async {
+    await part("peers", every: .seconds(2)) { client in
+      try await client.call(needing: .networks) { try await $0.listPeers(.init(), options: call) }.json()
+    }
+  }
+
+  func volumes() async {
+    await part("volumes", watching: [.volume], every: .seconds(60)) { try await $0.allVolumes(sizes: true, call).json() }
+  }
+
+  func service(_ name: String) async {
+    await part("service", watching: [.service, .task], every: .seconds(2)) { client in
+      let service = try await client.service(name, call)
+      let tasks = try await client.allTasks(service: service.id, currentOnly: false, call)
+      return try ServiceEvent(service, tasks: tasks).json()
+    }
+  }
+
+  /// Ends with the stream. The browser then connects again, and starts afresh.
+  func events() async {
+    do {
+      try await cluster.staleClient.stream { stub in
+        try await stub.streamEvents(.with { $0.follow = true }) { response in
+          for try await event in response.messages { await send("event", try event.json()) }
+        }
+      }
+    } catch { await fail("events", error) }
+  }
+
+  func logs(of services: () async throws -> [String]) async {
+    let subscription = LogSubscription {
+      await send("log", try $0.json())
+    } onNote: {
+      await fail("logs", WarrenError(.unavailable, $0))
+    }
+    do {
+      let services = try await services()
+      await withDiscardingTaskGroup { group in
+        for service in services {
+          group.addTask {
+            let request = Warren_V1_ServiceLogsRequest.with { ($0.service, $0.follow, $0.tail) = (service, true, 200) }
+            do {
+              try await subscription.run(request, .defaults, connect: cluster.connect)
+            } catch { await fail("logs", error) }
+          }
+        }
+      }
+    } catch { await fail("logs", error) }
+  }
+
+  /// Reads a part until it is cancelled: after each event of these kinds (empty means all), and at intervals for what has no event.
+  private func part(
+    _ name: String, watching kinds: [Warren_V1_ObjectKind]? = nil, every interval: Duration, _ read: (WarrenClient) async throws -> String
+  ) async {
+    let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    await withDiscardingTaskGroup { group in
+      group.addTask { repeat { wake.yield() } while (try? await Task.sleep(for: interval)) != nil }
+      if let kinds { group.addTask { for await _ in cluster.staleClient.changes(kinds: kinds) { wake.yield() } } }
+      var (sent, hasSent) = ("", false)
+      for await _ in wakeUps {
+        let start = ContinuousClock.now
+        do {
+          let json = try await read(cluster.client)
+          if json != sent { await send(name, json) }
+          (sent, hasSent) = (json, true)
+        } catch {
+          if !hasSent, let json = try? await read(cluster.staleClient) { await send(name, json) }
+          await fail(name, error)
+          (sent, hasSent) = ("", true)
+          wake.yield()
+        }
+        // A busy cluster is read at most half of the time.
+        try? await Task.sleep(for: sent.isEmpty ? .seconds(1) : max(.milliseconds(200), min(.seconds(2), .now - start)))
+      }
+    }
+  }
+
+  private func fail(_ part: String, _ error: any Error) async {
+
+    let failure = FailureEvent(part: part, message: (error as? WarrenError)?.message ?? "\(error)")
+    if let json = try? failure.json() { await send("failure", json) }
+  }
+}

@@ -1,0 +1,40 @@
+import ClusterModel
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// What the page of one service adds to `ObjectsEvent`.
+struct ServiceEvent: Encodable {
+  struct Revision: Encodable {
+    let number: UInt64
+    let madeAt: EncodableMessage
+    /// The differences from the revision before it.
+    let changes: [String]
+  }
+
+  let tasks: [EncodableMessage]
+  /// Newest first.
+  let revisions: [Revision]
+
+  init(_ service: Warren_V1_Service, tasks: [Warren_V1_Task]) throws {
+    self.tasks = tasks.map { EncodableMessage($0.withoutSpec) }
+    var previous: ServiceSpec?
+    let oldestFirst = try service.history.reversed().map { revision in
+      var spec = try ServiceSpec(wire: service.spec)
+      spec.task = try TaskSpec(wire: revision.task)
+      defer { previous = spec }
+      let changes = try previous.map { try SpecFields.differences($0, spec) } ?? []
+      return Revision(number: revision.number, madeAt: EncodableMessage(revision.madeAt), changes: changes)
+    }
+    revisions = oldestFirst.reversed()
+  }
+}
+
+extension Warren_V1_Task {
+  fileprivate var withoutSpec: Self {
+    var task = self
+    task.clearSpec()
+    for index in task.volumes.indices { task.volumes[index].options = [:] }
+    return task
+  }
+}

@@ -1,0 +1,4 @@
+/// The first event of every feed.
+struct SettingsEvent: Encodable {
+  let readOnly: Bool
+}

@@ -1,0 +1,31 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import NodeDaemon
+
+struct LeaveCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "leave", abstract: "Take this machine out of its cluster.",
+    discussion: example(
+      "warren leave", "warren leave --force",
+      note:
+        "The daemon must be running. The node is drained and removed; the daemon then deletes its keys and log, and ends. It is "
+        + "refused if the other managers would lose their quorum."
+    ))
+
+  @Option(help: ArgumentHelp("The node's data directory.", valueName: "path"), completion: .directory, transform: PathText.parse)
+  var dataDir = "/var/lib/warren"
+  @Flag(help: "Do not drain, and leave even without a daemon, a manager or a remaining quorum.")
+  var force = false
+  @Option(
+    parsing: .unconditional, help: ArgumentHelp("How long to wait for the drain (default: 5m).", valueName: "duration"), transform: DurationText.parse
+  )
+  var timeout: Duration?
+
+  func run() async throws {
+    try await NodeDeparture(dataDir: dataDir, force: force, console: Terminal.console) { [timeout] client, node in
+      try await client.showDrain(of: node, timeout: timeout ?? .seconds(300))
+    }.run()
+  }
+}

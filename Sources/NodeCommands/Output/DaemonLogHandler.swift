@@ -1,0 +1,70 @@
+import CommandKit
+import Logging
+import NodeDaemon
+import WarrenAPI
+
+/// One line an event on standard error: `2026-03-01T09:00:00.250Z info task.started task=3kq9`, or the same as JSON.
+struct DaemonLogHandler: LogHandler {
+  var metadata: Logger.Metadata = [:]
+  var logLevel: Logger.Level
+  private let json: Bool
+  private let isJournal = SystemdNotifier.logsToJournal
+
+  init(level: Logger.Level, json: Bool) {
+    logLevel = level
+    self.json = json
+  }
+
+  subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+    get { metadata[key] }
+    set { metadata[key] = newValue }
+  }
+
+  func log(event: LogEvent) {
+    var fields = metadata.merging(event.metadata ?? [:]) { $1 }
+    if let error = event.error { fields["error"] = "\(error)" }
+    let pairs = fields.sorted { $0.key < $1.key }.map { ($0.key, "\($0.value)") }
+    let time = TimeText.rfc3339(.milliseconds(of: TimeText.now()))
+    let line = Self.line(time: time, level: event.level, message: "\(event.message)", fields: pairs, json: json)
+    Terminal.write(isJournal ? Self.priority(of: event.level) + (json ? line : String(line.dropFirst(time.count + 1))) : line, to: .error)
+  }
+
+  /// The prefix from which the journal, which has its own timestamps, takes a line's priority: sd-daemon(3).
+  static func priority(of level: Logger.Level) -> String {
+    switch level {
+    case .critical: "<2>"
+    case .error: "<3>"
+    case .warning: "<4>"
+    case .notice: "<5>"
+    case .info: "<6>"
+    case .debug, .trace: "<7>"
+    }
+  }
+
+  static func line(time: String, level: Logger.Level, message: String, fields: [(String, String)], json: Bool) -> String {
+    if json {
+      let all = [("time", time), ("level", level.rawValue), ("event", message)] + fields
+      return "{" + all.map { "\(quoted($0)):\(quoted($1))" }.joined(separator: ",") + "}\n"
+    }
+    let tail = fields.map { key, value in
+      " \(key)="
+        + (value.isEmpty || value.unicodeScalars.contains { SafeText.isUnsafe($0) || $0 == " " || $0 == "\"" || $0 == "=" } ? quoted(value) : value)
+    }
+    return "\(time) \(level.rawValue) \(message)\(tail.joined())\n"
+  }
+
+  /// A JSON string.
+  private static func quoted(_ text: String) -> String {
+    var quoted = "\""
+    for scalar in text.unicodeScalars {
+      switch scalar {
+      case "\"": quoted += "\\\""
+      case "\\": quoted += "\\\\"
+      case "\n": quoted += "\\n"
+      case "\t": quoted += "\\t"
+      default: quoted.unicodeScalars.append(scalar)
+      }
+    }
+    return SafeText.escaped(quoted) + "\""
+  }
+}

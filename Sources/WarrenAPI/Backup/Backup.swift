@@ -1,0 +1,50 @@
+package import ClusterModel
+package import ClusterSecurity
+import Crypto
+import FoundationEssentials
+import SwiftProtobuf
+package import WarrenProto
+
+/// A cluster's state with the keys that open what is sealed in it: enough to bring the cluster back on machines that have nothing of it.
+///
+/// The file is: `warren-backup 1` and a newline; 4 bytes, the length of the header (big endian); the header (`warren.v1.BackupHeader`); the
+/// state (`warren.v1.StoreSnapshot`); the SHA-256 of all that.
+package struct Backup: Sendable {
+  static let magic = Array("warren-backup 1\n".utf8)
+  static let digestSize = 32
+
+  package var header: Warren_V1_BackupHeader
+  package var state: [UInt8]
+
+  package init(header: Warren_V1_BackupHeader, state: [UInt8]) {
+    self.header = header
+    self.state = state
+  }
+
+  package var cluster: ClusterID { ClusterID(header.clusterID) }
+  package var madeAt: Timestamp { Timestamp(wire: header.madeAt) }
+
+  /// What is sealed in the state is opened with these.
+  /// - Throws: `dataLoss` when the backup has none that can be read.
+  package func sealingKeys() throws(WarrenError) -> SealingKeyring {
+    do { return try SealingKeyring(text: header.sealingKeys) } catch {
+      throw WarrenError(.dataLoss, "the backup has no sealing keys that can be read; take another backup")
+    }
+  }
+
+  /// The file, piece by piece.
+  package func write(pieces size: Int = 256 << 10, _ body: ([UInt8]) async throws -> Void) async throws {
+    let header: [UInt8] = try header.serializedBytes()
+    let length = (0..<4).reversed().map { UInt8(truncatingIfNeeded: header.count >> (8 * $0)) }
+    var digest = SHA256()
+    let head = Self.magic + length + header
+    digest.update(data: head)
+    try await body(head)
+    for start in stride(from: 0, to: state.count, by: size) {
+      let piece = Array(state[start..<min(start + size, state.count)])
+      digest.update(data: piece)
+      try await body(piece)
+    }
+    try await body(Array(digest.finalize()))
+  }
+}

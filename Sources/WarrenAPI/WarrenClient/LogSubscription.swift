@@ -1,0 +1,70 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+/// Reads the logs of a service or task, each line once.
+package struct LogSubscription: Sendable {
+  /// Runs its argument with a new connection to the cluster.
+  package typealias Connect = @Sendable (_ body: (WarrenClient) async throws -> Void) async throws -> Void
+
+  let onEntry: @Sendable (Warren_V1_LogEntry) async throws -> Void
+  /// Why lines are missing.
+  let onNote: @Sendable (String) async -> Void
+
+  /// How long a daemon may be away before following ends.
+  private static let reconnectTimeout = Duration.seconds(60)
+  private static let brief = Duration.seconds(5)
+
+  package init(
+    onEntry: @escaping @Sendable (Warren_V1_LogEntry) async throws -> Void,
+    onNote: @escaping @Sendable (String) async -> Void
+  ) {
+    self.onEntry = onEntry
+    self.onNote = onNote
+  }
+
+  /// Following goes on across a restart of the daemon.
+  package func run(_ request: Warren_V1_ServiceLogsRequest, _ options: CallOptions, connect: Connect) async throws {
+    let position = LogPosition(isTail: request.hasTail)
+    while true {
+      let begun = ContinuousClock.now
+      do {
+        return try await connect { try await stream(position.resumed(request), $0, options, position) }
+      } catch let error where request.follow && Self.isUnavailable(error) {
+        guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
+        // A stream that ends right after it opened means that one task's log is unreachable, so the other logs are polled.
+        let isPartial = heard > begun && heard - begun < Self.brief
+        if isPartial { await note((error as? WarrenError)?.description ?? "\(error)", position) }
+        // A daemon that restarts is back in less than a second; asking more often would only keep it from that.
+        try await Task.sleep(for: isPartial ? .seconds(2) : .milliseconds(300))
+      }
+    }
+  }
+
+  private func stream(
+    _ request: Warren_V1_ServiceLogsRequest, _ client: WarrenClient, _ options: CallOptions, _ position: LogPosition
+  ) async throws {
+    try await client.stream { stub in
+      try await stub.serviceLogs(request, options: options) { response in
+        // Not only now: the connection may be lost after hours.
+        defer { if case .success = response.accepted { position.hear() } }
+        for try await entry in response.messages {
+          if entry.taskID.isEmpty {
+            await note(String(decoding: entry.line, as: UTF8.self), position)
+            continue
+          }
+          guard position.advance(to: entry) else { continue }
+          try await onEntry(entry)
+        }
+      }
+    }
+  }
+
+  private static func isUnavailable(_ error: any Error) -> Bool {
+    (error as? WarrenError)?.code == .unavailable || (error as? RPCError)?.code == .unavailable
+  }
+
+  private func note(_ text: String, _ position: LogPosition) async {
+    if position.isNews(text) { await onNote(text) }
+  }
+}

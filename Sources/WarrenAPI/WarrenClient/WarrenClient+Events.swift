@@ -1,0 +1,26 @@
+import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says so.
+  package func changes(kinds: [Warren_V1_ObjectKind]) -> AsyncStream<Void> {
+    let (wakeUps, send) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let reader = Task {
+      var request = Warren_V1_StreamEventsRequest()
+      request.follow = true
+      request.kinds = kinds
+      while !Task.isCancelled {
+        try? await stream { [request] stub in
+          try await stub.streamEvents(request) { response in
+            send.yield()
+            for try await _ in response.messages { send.yield() }
+          }
+        }
+        send.yield()
+        try? await Task.sleep(for: .seconds(1))
+      }
+    }
+    send.onTermination = { _ in reader.cancel() }
+    return wakeUps
+  }
+}

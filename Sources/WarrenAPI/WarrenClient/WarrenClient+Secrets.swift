@@ -1,0 +1,57 @@
+package import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  /// Makes a call that managers below `level` do not implement. If one of those answers, the error names all of them.
+  package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws -> Result {
+    do { return try await call(body) } catch let error as WarrenError where error.code == .unimplemented {
+      try level.require(ofManagersAmong: try await allNodes(.defaults).map(ClusterNode.init(wire:)))
+      throw error
+    }
+  }
+
+  package func secret(
+    _ kind: ClusterSecret.Kind, _ name: String, _ options: CallOptions
+  ) async throws -> Warren_V1_GetSecretByNameResponse {
+    try await call(needing: .secrets) {
+      try await $0.getSecretByName(.with { ($0.kind, $0.name) = (kind.wire, name) }, options: options)
+    }
+  }
+
+  /// All pages, by name.
+  package func allSecrets(_ kind: ClusterSecret.Kind, _ options: CallOptions) async throws -> [Warren_V1_Secret] {
+    var request = Warren_V1_ListSecretsRequest.with { $0.kind = kind.wire }
+    var secrets: [Warren_V1_Secret] = []
+    repeat {
+      let page = try await call(needing: .secrets) { try await $0.listSecrets(request, options: options) }
+      secrets += page.secrets
+      request.page.token = page.nextPageToken
+    } while !request.page.token.isEmpty
+    return secrets.sorted { $0.name < $1.name }
+  }
+
+  package func deleteSecret(
+    _ kind: ClusterSecret.Kind, _ name: String, _ options: CallOptions
+  ) async throws -> Warren_V1_DeleteSecretResponse {
+    let request = Warren_V1_DeleteSecretRequest.with {
+      ($0.kind, $0.id, $0.requestID) = (kind.wire, name, RequestRecord.ID.random().rawValue)
+    }
+    return try await call(needing: .secrets) { try await $0.deleteSecret(request, options: options) }
+  }
+
+  /// The spec as a manager would store it now, with the current version of each secret that names none.
+  /// It fails on a manager that is too old for secrets.
+  package func pinningSecrets(of spec: ServiceSpec, _ options: CallOptions) async throws -> ServiceSpec {
+    var current: [ClusterSecret.Kind: [String: ClusterSecret]] = [:]
+    for (use, reference) in spec.task.container.secretReferences where !reference.isPinned {
+      let found = try await secret(use.kind, reference.name, options).secret
+      current[use.kind, default: [:]][reference.name] = try ClusterSecret(wire: found)
+    }
+    var spec = spec
+    spec.task.container.updateSecretReferences { use, reference in
+      if !reference.isPinned, let secret = current[use.kind]?[reference.name] { reference.pin(to: secret) }
+    }
+    return spec
+  }
+}

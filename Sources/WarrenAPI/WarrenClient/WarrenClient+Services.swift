@@ -1,0 +1,24 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  package func service(_ name: String, _ options: CallOptions) async throws -> Warren_V1_Service {
+    try await call { try await $0.getService(.with { $0.id = name }, options: options) }.service
+  }
+
+  package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws -> Warren_V1_DeleteServiceResponse {
+    let request = Warren_V1_DeleteServiceRequest.with { ($0.id, $0.requestID) = (service.id, RequestRecord.ID.random().rawValue) }
+    return try await call { try await $0.deleteService(request, options: options) }
+  }
+
+  package func changeRollout(
+    _ name: String, _ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, _ options: CallOptions
+  ) async throws -> Warren_V1_Service {
+    var request = Warren_V1_ChangeRolloutRequest()
+    request.id = name
+    request.action = action
+    request.requestID = RequestRecord.ID.random().rawValue
+    return try await call { [request] in try await $0.changeRollout(request, options: options) }.service
+  }
+}

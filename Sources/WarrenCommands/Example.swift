@@ -1,4 +1,0 @@
-/// The example every command shows in its help.
-func example(_ lines: String..., note: String? = nil) -> String {
-  (note.map { "\($0)\n\n" } ?? "") + "Example:" + lines.map { "\n  \($0)" }.joined()
-}

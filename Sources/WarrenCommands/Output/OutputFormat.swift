@@ -1,3 +1,0 @@
-enum OutputFormat: String, Choice {
-  case table, json, yaml
-}
