@@ -73,6 +73,7 @@ view_process() {
     busybox stat -c "%n %F" /dev/sink
     ip -4 route get 10.77.0.1 | busybox cut -d " " -f 1-3' </dev/null | jq -Rn '[inputs]'
 }
-web_container() { c h2 containers list -q 'labels."warren.service"==web' | sort | head -n 1; }
+container_of() { c h2 containers list -q "labels.\"warren.service\"==$1" | sort | head -n 1; }
 
-metric_names() { on "$1" curl -fsS --noproxy '*' http://127.0.0.1:9191/metrics | "$COMPATIBILITY/surface.py" metrics; }
+# metric_names HOST PORT
+metric_names() { on "$1" curl -fsS --noproxy '*' "http://127.0.0.1:$2/metrics" | "$COMPATIBILITY/surface.py" metrics; }

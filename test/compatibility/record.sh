@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # record.sh VERSION: writes the fixtures and the expected output in releases/VERSION with that release's binary.
-# releases/VERSION/commit and releases/VERSION/files must exist. Needs root.
+# releases/VERSION/commit and releases/VERSION/files must exist. It uses the features of the newest release. Needs root.
 set -euo pipefail
 COMPATIBILITY=$(cd "$(dirname "$0")" && pwd)
 release=$COMPATIBILITY/releases/${1:?usage: record.sh VERSION}
@@ -9,6 +9,8 @@ WARREN=$("$COMPATIBILITY/released-binary.sh" "$1")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/fixtures.sh
 source "$COMPATIBILITY/fixtures.sh"
+# shellcheck source=test/compatibility/stacks.sh
+source "$COMPATIBILITY/stacks.sh"
 
 out=$MACHINE/recorded
 mkdir -p "$out"/{fixtures,expected,surface}
@@ -33,6 +35,31 @@ TEXT
   m1 service inspect labelled
 }
 
+# What the native file names, and what the stacks declare as external.
+create_shared_objects() {
+  mkdir -p "$MACHINE/archive/2025" && echo 'closed books' >"$MACHINE/archive/2025/report" &&
+    m1 network create edge --label team=platform &&
+    m1 network create private --internal &&
+    tar -C "$MACHINE/archive" --mode u=rwX,go=rX -c . | m1 volume import archive - --node w2 &&
+    m1 volume create media --opt type=nfs --opt o=addr=192.0.2.7 --opt device=:/media --label team=platform &&
+    printf first-token | m1 secret create token - --label team=platform &&
+    printf second-token | m1 secret update token - &&
+    printf memory-only | m1 secret create api-key - --no-offline &&
+    printf 'grüß dich\n' | m1 config create motd - &&
+    printf letmein | m1 registry login registry.invalid --username deploy --password-stdin
+}
+
+# The metric appears only after the resolver's first report.
+counts_dns_queries() { reaches_db_by_name && metric_names h2 9090 | grep warren_dns_queries_total; }
+
+write_files() {
+  in_container shop_db 'busybox mkdir /data/tables; echo 42 >/data/tables/orders
+      busybox chown 33:34 /data/tables/orders; busybox chmod 640 /data/tables/orders
+      busybox ln -s tables/orders /data/latest; echo warm >/cache/entry' &&
+    in_container shop_web 'echo uploaded >/uploads/second' &&
+    in_container notes_app 'echo edited >/pages/second; echo balanced >/ledger/today'
+}
+
 # Prints the JSON names of the fields of a message and of the messages in it.
 fields_of() {
   local name type
@@ -53,7 +80,7 @@ query = 'SELECT count(*) FROM entries, snapshot WHERE snapshot."index" > 0 AND e
 sys.exit(sqlite3.connect(sys.argv[1]).execute(query).fetchone()[0] == 0)
 PYTHON
 }
-pack() { tar --sort=name -C "$2" "${@:3}" -czf "$out/fixtures/$1.tar.gz" .; }
+pack() { tar --sort=name --numeric-owner -C "$2" "${@:3}" -czf "$out/fixtures/$1.tar.gz" .; }
 
 section "commands and API"
 git -C "$ROOT" archive "$(cat "$release/commit")" api/proto | tar -x -C "$MACHINE"
@@ -62,10 +89,12 @@ require "API" save surface/api.txt "$COMPATIBILITY/surface.py" api "$MACHINE/api
 
 section "a cluster with state"
 fleet_up h1 h2 h3
+for host in h1 h2; do mount_srv "$host" && copy_projects "$(srv_directory "$host")"; done
 # One year back, so that the certificates have expired and run.sh depends on its clock from the first day.
 set_clock $(($(date +%s) - 366 * 86400))
 require "the manager starts" starts h1 cluster init --node-id m1 --manager-only --api-addr h1:8181 --bind-addr h1:7171 \
-  --metrics-addr 127.0.0.1:9191 --node-down 1h --raft-profile wan --cpu 2 --memory 2 --label rack=1
+  --metrics-addr 127.0.0.1:9191 --node-down 1h --raft-profile wan --cpu 2 --memory 2 --label rack=1 \
+  --cluster-range 10.200.0.0/16
 m1 cluster join-token worker -q >"$out/fixtures/rotated-token"
 m1 cluster join-token worker --rotate -q >"$out/fixtures/worker-token"
 m1 cluster join-token manager -q >"$out/fixtures/manager-token"
@@ -73,6 +102,7 @@ require "containerd starts" start_containerd
 require "the worker joins" starts h2 worker start --manager h1:8181 --token-file "$out/fixtures/worker-token" \
   --node-id w2 --cpu 4 --memory 4 --label zone=a --cni-subnet 10.77.0.0/24 --bridge shop0 --dns 10.250.0.11
 require "the worker gets a label" m1 node label w2 disk=ssd
+require "networks, volumes, secrets, a config and a registry login are created" create_shared_objects
 require "services are created" m1 apply -f "$release/files/native.yaml" --detach
 require "they run" eventually 60 holds \
   'map(select(.status.state == "TASK_STATE_RUNNING" and .serviceName != "job")) | length == 6' m1 task list
@@ -84,13 +114,18 @@ require "and imported" m1 context import shop "$out/fixtures/context.json"
 require "another is exported" m1 context export "$MACHINE/former.json" --name former
 require "and imported" m1 context import former "$MACHINE/former.json"
 require "and revoked" m1 context revoke former
+require "a stack is deployed on the worker" deploy h2 /srv/shop --context shop
+require "and one on the manager" deploy h1 /srv/notes
+require "their tasks write files" write_files
 
 # A change of membership forces a snapshot, and a peer makes the transport's metrics appear.
 require "a second manager joins" starts h3 manager join --leader h1:8181 --node-id m3 --manager-only \
   --token-file "$out/fixtures/manager-token"
 require "and votes" eventually 30 holds '.servers | map(.suffrage) == ["SUFFRAGE_VOTER", "SUFFRAGE_VOTER"]' \
   m1 cluster info
-require "metrics" save surface/metrics.txt metric_names h1
+require "metrics" save surface/metrics.txt metric_names h1 9191
+require "the worker counts a DNS query" eventually 30 counts_dns_queries
+require "the worker's metrics" save surface/worker-metrics.txt metric_names h2 9090
 require "it leaves" warren_on h3 leave
 require "and is gone" eventually 30 holds 'map(.id) == ["m1", "w2"]' m1 node list
 
@@ -101,9 +136,10 @@ require "old containers have stopped" eventually 60 holds \
 
 section "recording"
 require "containers" save expected/containers.json view_containers
-require "process" save expected/process.json view_process "$(web_container)"
+require "process" save expected/process.json view_process "$(container_of web)"
+require "files" save expected/files.json view_files
 require "the worker stops" ends TERM h2
-for view in services revisions tasks worker manager cluster contexts; do
+for view in services revisions tasks worker manager cluster contexts "${stack_views[@]}"; do
   require "$view" save "expected/$view.json" "view_$view" h1
 done
 for file in "$release"/files/*.yaml; do
@@ -116,6 +152,7 @@ require "its log has a snapshot and later entries" has_snapshot_and_entries
 fleet_power_off h2
 pack manager "$(data_directory h1)"
 pack worker "$(data_directory h2)"
+pack srv "$(srv_directory h2)"
 pack config "$XDG_CONFIG_HOME"
 echo $(($(date +%s) + clock_shift + 60)) >"$out/fixtures/time"
 

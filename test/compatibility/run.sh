@@ -8,6 +8,8 @@ WARREN=$(readlink -f "${1:?usage: run.sh BINARY [VERSION]}")
 source "$COMPATIBILITY/harness.sh"
 # shellcheck source=test/compatibility/fixtures.sh
 source "$COMPATIBILITY/fixtures.sh"
+# shellcheck source=test/compatibility/stacks.sh
+source "$COMPATIBILITY/stacks.sh"
 
 # still_offers NAME COMMAND...: it prints each line of surface/NAME.txt, except those in removed.txt.
 still_offers() {
@@ -55,6 +57,31 @@ refuses_rotated_token() {
     --token "$(cat "$release/fixtures/rotated-token")" && grep token "$log/refusal"
 }
 
+task_states() {
+  warren_on h1 task list --all -o json | jq -c 'sort_by(.id)[] | [.id, .desiredState, .status.attempt, .status.pid]'
+}
+
+# is_unchanged STACK HOST DIRECTORY OPTIONS...: the deploy reports each service as unchanged, and no other change.
+is_unchanged() {
+  local report
+  report=$(deploy "${@:2}") || return 1
+  equal "$(sort <<<"$report")" \
+    "$(jq -r ".$1.services[] | \"✓ Service unchanged: \(.)\"" "$release/expected/stacks.json" | sort)"
+}
+
+# No task of the fixtures uses these, so their values come from the manager's store and not from the worker's journal.
+delivers_stored_values() {
+  warren_on h1 service create reader --image web:demo --secret api-key --config motd,target=/motd \
+    --constraint node.id==w2 --stop-timeout 0s --timeout 1m &&
+    equal "$(in_container reader 'cat /motd /run/secrets/api-key')" $'grüß dich\nmemory-only'
+}
+
+# has_all_but PREFIX NOUN: the list has what was recorded, except the names that begin with the prefix.
+has_all_but() {
+  holds "map(.name) | sort == $(jq -c "keys | map(select(startswith(\"$1\") | not))" "$release/expected/$2s.json")" \
+    warren_on h1 "$2" list
+}
+
 check_surface() {
   check "every command, alias and flag exists" still_offers commands "$COMPATIBILITY/surface.py" commands "$WARREN"
   check "every RPC, message, field and enum value exists" \
@@ -63,19 +90,23 @@ check_surface() {
 
 check_offline_worker() {
   unpack worker "$(data_directory h2)"
+  if has_stacks; then unpack srv "$(srv_directory h2)" && mount_srv h2; fi
   require "containerd starts" start_containerd
   launches h2 start
   check "the worker starts the tasks of its journal without a manager" eventually 60 matches containers view_containers
-  check "a container has its recorded settings" matches process view_process "$(web_container)"
+  check "a container has its recorded settings" matches process view_process "$(container_of web)"
   check "its published port answers" eventually 30 serves_published_port
   check "the worker keeps its settings" keeps_settings h2 worker
+  has_stacks || return 0
+  check "volumes, paths, secrets and configs have their recorded files" matches files view_files
+  check "a stack's service reaches another by name" eventually 30 reaches_db_by_name
 }
 
 check_manager() {
   local view file
   unpack manager "$(data_directory h1)"
   require "the manager starts" starts h1 start
-  for view in services revisions tasks worker manager cluster; do
+  for view in services revisions tasks worker manager cluster "${later_views[@]}"; do
     check "the manager has the recorded $view" matches "$view" "view_$view" h1
   done
   check "the manager keeps its settings" keeps_settings h1 manager
@@ -101,10 +132,14 @@ check_backup() {
   check "the backup is restored" \
     warren_on h5 cluster restore "$release/fixtures/backup" --node-id m5 --manager-only --node-down 1h --force
   check "the restored manager starts" starts h5 start
-  for view in services revisions tasks worker; do
+  for view in services revisions tasks worker "${later_views[@]}"; do
     check "it has the recorded $view" matches "$view" "view_$view" h5
   done
   check "it accepts the context" reaches_cluster h5 --context shop --manager h5:8080
+  # The plan compares the secret's value, so it needs the backup's sealing keys.
+  if has_stacks; then
+    check "it plans no change for a stack" holds '.changes // [] == []' deploy h5 "$MACHINE/checkout/shop" --dry-run
+  fi
   fleet_power_off h5
 }
 
@@ -119,17 +154,45 @@ check_reconnected_worker() {
   check "no container was restarted" still_run h2 "$1"
 }
 
+check_redeploys() {
+  local before
+  before=$(task_states)
+  check "a stack from the worker is unchanged when deployed there" is_unchanged shop h2 /srv/shop --context shop
+  check "and when deployed from elsewhere" is_unchanged shop h1 "$MACHINE/checkout/shop" --prune
+  check "a stack from elsewhere is unchanged when deployed there" is_unchanged notes h1 "$MACHINE/checkout/notes"
+  check "and when deployed on the worker" is_unchanged notes h2 /srv/notes --context shop
+  check "no task was touched" equal "$(task_states)" "$before"
+  check "no container was restarted" still_run h2 "$1"
+  check "the job did not run again, and no file changed" matches files view_files
+}
+
+check_stack_deletion() {
+  local noun
+  check "a new task gets a stored secret and config" delivers_stored_values
+  check "a stack is deleted" warren_on h1 stack delete shop --volumes
+  for noun in stack network volume secret config; do
+    check "only its own are gone from the list of ${noun}s" has_all_but shop "$noun"
+  done
+  check "its path on the worker is kept" grep -x uploaded "$(srv_directory h2)/shop/uploads/second"
+}
+
 check_tokens_and_metrics() {
   check "a rotated token is refused" refuses_rotated_token
   check "the worker token admits a worker" starts h4 worker start --manager h1:8181 --node-id w4 \
     --token "$(cat "$release/fixtures/worker-token")"
   check "the manager token admits a manager" starts h3 manager join --leader h1:8181 --node-id m3 --manager-only \
     --token "$(cat "$release/fixtures/manager-token")"
-  check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1
+  check "every metric exists, with its type and labels" eventually 20 still_offers metrics metric_names h1 9191
 }
 
 for release in "$COMPATIBILITY"/releases/${2:-*}; do
   section "compatibility with ${release##*/}"
+  later_views=()
+  if has_stacks; then
+    later_views=("${stack_views[@]}")
+    rm -rf "$MACHINE/checkout"
+    copy_projects "$MACHINE/checkout"
+  fi
   check_surface
   fleet_up h1 h2 h3 h4 h5
   fleet_cut h2
@@ -143,6 +206,11 @@ for release in "$COMPATIBILITY"/releases/${2:-*}; do
   check_contexts
   check_backup
   check_reconnected_worker "$containers"
+  if has_stacks; then
+    check_redeploys "$containers"
+    check "every metric of the worker exists" eventually 20 still_offers worker-metrics metric_names h2 9090
+    check_stack_deletion
+  fi
   check_tokens_and_metrics
   fleet_down
 done
