@@ -1,13 +1,20 @@
 #!/usr/bin/env bash
 # released-binary.sh VERSION: prints the path of that release's binary, and builds it the first time.
-# WARREN_RELEASED_BINARY names an existing binary instead.
+# WARREN_RELEASED_BINARY_0_2_0 (and so on) names an existing binary instead. WARREN_RELEASED_BINARY is the default.
 set -euo pipefail
-if [ -n "${WARREN_RELEASED_BINARY:-}" ]; then
-  [ -x "$WARREN_RELEASED_BINARY" ] || { echo "error: $WARREN_RELEASED_BINARY is not an executable" >&2 && exit 1; }
-  exec readlink -f "$WARREN_RELEASED_BINARY"
+version=${1:?usage: released-binary.sh VERSION}
+variable=WARREN_RELEASED_BINARY_${version//[^0-9A-Za-z]/_}
+binary=${!variable:-${WARREN_RELEASED_BINARY:-}}
+if [ -n "$binary" ]; then
+  [ -x "$binary" ] || { echo "error: $binary is not an executable" >&2 && exit 1; }
+  if [ "$("$binary" --version)" != "warren $version" ]; then
+    echo "error: $binary is not release $version; set $variable to a binary of that release" >&2
+    exit 1
+  fi
+  exec readlink -f "$binary"
 fi
 cd "$(dirname "$0")/../.."
-commit=$(cat "test/compatibility/releases/${1:?usage: released-binary.sh VERSION}/commit")
+commit=$(cat "test/compatibility/releases/$version/commit")
 cache=$PWD/.build-release-${commit:0:7}
 
 if [ ! -x "$cache/warren" ]; then

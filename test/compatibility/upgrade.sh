@@ -8,11 +8,13 @@ version=${2:-$(basename -a "$COMPATIBILITY"/releases/* | sort -V | tail -n 1)}
 released=$("$COMPATIBILITY/released-binary.sh" "$version")
 # shellcheck source=test/compatibility/harness.sh
 source "$COMPATIBILITY/harness.sh"
+# It defines the before_upgrade, with_* and after_upgrade functions: the checks of what this release lacks.
+# shellcheck source=/dev/null
+source "$COMPATIBILITY/releases/$version/upgrade.sh"
 
 # Host hN runs manager mN (1 to 3) or worker wN (4 and 5). h6 tries to join later. m1 runs no containers.
 managers=(h1 h2 h3)
 container_hosts=(h2 h3 h4 h5)
-secret_value=correct-horse
 
 # install_on HOST old|new: replaces the host's binary, as an administrator would.
 install_on() { mkdir -p "$MACHINE/bin/$1" && ln -f "$MACHINE/bin/warren-$2" "$MACHINE/bin/$1/warren"; }
@@ -78,11 +80,13 @@ containers() {
   local host
   for host in "${container_hosts[@]}"; do runs "$host" | sed "s/^/$host /" || return 1; done
 }
-web_tasks() {
-  installed_cli h1 service ps web --all -o json |
-    jq -c 'sort_by(.id)[] | [.id, .nodeId, .desiredState, .status.state, .status.attempt, .status.pid]'
+# The tasks of `web` and of the stack `shop`, which the upgrade must not touch.
+watched_tasks() {
+  installed_cli h1 task list --all -o json | jq -c 'map(select(.serviceName | test("^web$|^shop_"))) | sort_by(.id)[]
+    | [.id, .nodeId, .desiredState, .status.state, .status.attempt, .status.pid]'
 }
-nothing_restarted() { lacks_nothing "$log/containers" <(containers) && equal "$(web_tasks)" "$tasks_before"; }
+remember_tasks() { containers >"$log/containers" && tasks_before=$(watched_tasks); }
+nothing_restarted() { lacks_nothing "$log/containers" <(containers) && equal "$(watched_tasks)" "$tasks_before"; }
 
 # runs_new_task CLI HOST NODE: a service is created on the node, reached through exec and logs, and deleted.
 runs_new_task() {
@@ -93,33 +97,15 @@ runs_new_task() {
     "$1" "$2" service delete probe
 }
 
-create_secret() { printf %s "$secret_value" | new_cli "$1" secret create password -; }
-
-# refuses_secret HOST: exit status 1, and the error names exactly the managers that are not upgraded.
-refuses_secret() {
+# is_refused_for_old_managers COMMAND...: exit status 1, and the error names exactly the managers that are not upgraded.
+is_refused_for_old_managers() {
   local status=0 host expected=()
-  create_secret "$1" 2>"$log/refusal" || status=$?
+  "$@" 2>"$log/refusal" || status=$?
   cat "$log/refusal"
   for host in "${managers[@]}"; do is_upgraded "$host" || expected+=("m${host#h}"); done
   equal "$status" 1 && equal "$(grep -ow 'm[1-3]' "$log/refusal" | sort -u | xargs)" "${expected[*]}"
 }
 
-# A secret that is stored too early cannot pass on a later attempt: that fails with "already exists".
-check_secret_is_refused() {
-  local host
-  for host in "${managers[@]}"; do
-    is_upgraded "$host" || continue
-    check "$1: a secret is refused through $host, naming the old managers" eventually 10 refuses_secret "$host"
-  done
-}
-
-reader_waits_for_upgrade() {
-  holds 'length == 1 and (.[0].status | .state == "TASK_STATE_PENDING" and (.message // "" | test("\\bw5\\b"))
-    and (.message | test("upgrade")))' new_cli h1 service ps reader --all
-}
-reader_has_secret() {
-  equal "$(new_cli h1 service exec reader -- cat /run/secrets/password </dev/null)" "$secret_value"
-}
 join_h6=(manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2m)
 
 section "a cluster of release $version"
@@ -141,9 +127,9 @@ done
 for host in "${container_hosts[@]}"; do c "$host" images import "$MACHINE/web.tar" >/dev/null; done
 require "three managers vote" eventually 60 has_voters h1 3
 require "a service runs" old_cli h1 service create web --image web:demo --mode global --publish 8001:80 --timeout 2m
-containers >"$log/containers"
-tasks_before=$(web_tasks)
-require "four hosts run a container" equal "$(cut -d ' ' -f 1 "$log/containers" | xargs)" "${container_hosts[*]}"
+require "four hosts run a container" equal "$(containers | cut -d ' ' -f 1 | xargs)" "${container_hosts[*]}"
+before_upgrade
+remember_tasks
 : >"$log/acknowledged"
 : >"$log/failed-writes"
 write_load &
@@ -154,6 +140,7 @@ section "a new worker with old managers"
 require "w4 is upgraded" upgrade h4
 check "it runs a new task" runs_new_task old_cli h1 w4
 check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
+with_old_managers
 
 section "the managers, the leader last"
 last=$(leader)
@@ -162,33 +149,26 @@ for host in "${managers[@]}"; do [ "$host" = "$last" ] || followers+=("$host"); 
 for host in "${followers[@]}"; do
   require "$host is upgraded" upgrade "$host"
   require "$last leads" move_leadership_to "$last"
-  check_secret_is_refused "old leader"
+  with_mixed_managers "old leader"
 done
 require "an upgraded manager leads" move_leadership_to "${followers[@]}"
-check_secret_is_refused "new leader"
+with_mixed_managers "new leader"
 check "no container was restarted" eventually 30 nothing_restarted
 require "$last is upgraded" upgrade "$last"
 
 section "an old worker with new managers"
 check "it runs a new task" runs_new_task new_cli h1 w5
 check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
-require "the secret is accepted" eventually 10 create_secret h1
+with_old_worker
 check "an old manager cannot join" \
   is_refused on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
 check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
 check "neither became a manager" \
   holds 'map(select(.roles | index("ROLE_MANAGER")).id) | sort == ["m1", "m2", "m3"]' new_cli h1 node list
-check "a service with the secret is created for the old worker" \
-  new_cli h1 service create reader --image web:demo --secret password --constraint node.id==w5 --detach
-check "its task is pending, and says to upgrade w5" eventually 20 reader_waits_for_upgrade
-check "writes continue" writes_continue
-check "the task stays pending" reader_waits_for_upgrade
-check "the old worker started nothing" equal "$(runs h5 | sed 's/^/h5 /')" "$(grep '^h5 ' "$log/containers")"
 
 section "the last worker"
 require "w5 is upgraded" upgrade h5
-check "the task runs" eventually 60 holds '.tally.running == 1' new_cli h1 service inspect reader
-check "and reads its secret" eventually 10 reader_has_secret
+with_new_workers
 touch "$log/stop"
 wait "$background_job"
 background_job=''
@@ -203,15 +183,4 @@ check "an upgraded manager joins" starts h6 "${join_h6[@]}" --token "$manager_to
 check "the upgraded worker is promoted" new_cli h1 node promote w5
 check "five managers vote" eventually 60 has_voters h1 5
 check "no container was restarted" eventually 30 nothing_restarted
-
-section "the cluster network"
-check "a new service is created" new_cli h1 service create client --image web:demo --constraint node.id==w4 --stop-timeout 0s
-check "service ps marks the old containers" grep "not in the cluster network" <(new_cli h1 service ps web)
-check "their port still answers" on h4 curl -fsS -m 3 http://127.0.0.1:8001/
-check "an update moves them" new_cli h1 service update web --force --update-monitor 500ms --stop-timeout 1s --timeout 3m
-reaches_all() {
-  # shellcheck disable=SC2016 # for the container's shell
-  equal "$(new_cli h1 service exec client -- sh -c 'for n in $(busybox seq 60); do busybox timeout 2 wget -qO- http://web/cgi-bin/whoami; done' </dev/null |
-    sort -u | wc -l)" 4
-}
-check "and all are reached by name" eventually 60 reaches_all
+after_upgrade
