@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # dependencies.sh PURPOSE...: installs what is missing for build, node, run, images, test, lint, buildah, browser, package, crun, lima, vm or bench.
+# The purpose conda only checks for micromamba, which Debian does not package.
 # Packages come from apt; ruff and mypy go into a virtual environment under .build. Prints nothing when nothing is missing.
 set -euo pipefail
 
@@ -68,6 +69,14 @@ for purpose in "$@"; do
     browser)
       need chromium chromium
       need chromedriver chromium-driver
+      ;;
+    conda)
+      if ! command -v micromamba >/dev/null; then
+        echo "error: micromamba is not on PATH; the parts e2e and package of 'make test-all' use it to get Traefik" \
+          "and actionlint from conda-forge; install it, or leave those parts out with PARTS; see" \
+          "https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html" >&2
+        exit 1
+      fi
       ;;
     crun)
       need crun crun

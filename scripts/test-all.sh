@@ -38,7 +38,10 @@ check_generated_code() {
 }
 
 begin test-all
-required dependencies scripts/dependencies.sh build run test lima buildah
+purposes=(build run test lima buildah)
+# Checked before the first part, so that a run does not fail for it hours later.
+if [[ " ${parts[*]} " =~ \ (e2e|package)\  ]]; then purposes+=(conda); fi
+required dependencies scripts/dependencies.sh "${purposes[@]}"
 for part in "${parts[@]}"; do
   case $part in
     test) step test scripts/test.sh ;;
@@ -75,7 +78,9 @@ for part in "${parts[@]}"; do
       ;;
     upgrade)
       need_debug
-      step upgrade test/compatibility/upgrade.sh "$staged/warren"
+      for release in test/compatibility/releases/*; do
+        step "upgrade-${release##*/}" test/compatibility/upgrade.sh "$staged/warren" "${release##*/}"
+      done
       ;;
     release)
       need_release
