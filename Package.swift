@@ -304,7 +304,8 @@ let package = Package(
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),
     tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel"]),
-    tests("WorkerTests", ["Worker", "ClusterModel", "TestKit", .grdb, .logging, .nioConcurrency]),
+    tests(
+      "WorkerTests", ["Worker", "ClusterModel", "DockerAPI", "HostNetwork", "TestKit", .grdb, .logging, .nioConcurrency]),
     tests(
       "WarrenCommandsTests",
       [
@@ -315,7 +316,10 @@ let package = Package(
       ]),
     tests(
       "IntegrationTests",
-      ["ClusterModel", "Containerd", "HostNetwork", "Worker", "TestKit", "OCI", .grpc, .logging, .nioConcurrency, .nioCore, .subprocess]),
+      [
+        "ClusterModel", "Containerd", "DockerAPI", "HostNetwork", "Worker", "TestKit", "OCI", .grpc, .logging,
+        .nioConcurrency, .nioCore, .subprocess,
+      ]),
   ],
   swiftLanguageModes: [.v6]
 )

@@ -13,34 +13,46 @@ package actor VolumeMounter {
   private let runDirectory: String
   private let timeout: Duration
   /// The volumes that are being prepared, each with those who wait for their turn.
-  private var busy: [String: [CheckedContinuation<Void, Never>]] = [:]
+  private var busy: [String: [AsyncStream<Never>.Continuation]] = [:]
   /// Volumes with a system call that has timed out and not returned. Another would only hang as well.
   private var hanging: Set<String> = []
 
   package init(directories: VolumeDirectories, runDirectory: String, timeout: Duration? = nil) {
     (self.directories, self.runDirectory, self.timeout) = (directories, runDirectory, timeout ?? Self.mountTimeout)
     // Of a daemon that was killed while it created a container.
-    for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") { Self.detach("\(runDirectory)/\(name)") }
+    for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") {
+      // Its server may be gone.
+      Thread.detachNewThread { Self.detach("\(runDirectory)/\(name)") }
+    }
   }
 
   /// Runs `create` with a bind mount for each volume.
+  /// - Parameter progress: told which volume the task waits for.
   package nonisolated func withMounts<Result>(
-    _ bindings: [VolumeBinding], of task: ClusterTask, image: ImageDirectory, _ create: ([Mount]) async throws -> Result
+    _ bindings: [VolumeBinding], of task: ClusterTask, image: ImageDirectory,
+    progress: @escaping @Sendable (String) -> Void, _ create: ([Mount]) async throws -> Result
   ) async throws -> Result {
-    var mounts: [Mount] = []
     var temporary: [String] = []
-    // The container keeps them mounted for as long as it exists.
-    defer { for path in temporary { Self.detach(path) } }
-    for binding in bindings {
-      let path = try path(of: binding)
-      if !binding.options.isEmpty, binding.options.type != "tmpfs" { temporary.append(path) }
-      try await prepare(binding, at: path, for: task, image)
-      let asked = task.spec.container.mount(at: binding.target)
-      let isReadOnly = asked?.readOnly == true || binding.options.mountOptions.contains("ro")
-      mounts.append(
-        Mount(kind: .bind, source: try Self.resolve(asked?.subpath ?? "", in: path, of: binding.name), target: binding.target, readOnly: isReadOnly))
+    let outcome: Swift.Result<Result, any Error>
+    do {
+      var mounts: [Mount] = []
+      for binding in bindings {
+        let path = try path(of: binding)
+        if !binding.options.isEmpty, binding.options.type != "tmpfs" { temporary.append(path) }
+        let reason = "\(binding.options.isEmpty ? "preparing" : "waiting for the server of") volume \(binding.name)"
+        let mount = try await reportingDelay(reason, to: progress) {
+          try await prepare(binding, at: path, for: task, image)
+          return try await bindMount(of: binding, at: path, for: task)
+        }
+        mounts.append(mount)
+      }
+      outcome = .success(try await create(mounts))
+    } catch {
+      outcome = .failure(error)
     }
-    return try await create(mounts)
+    // The container keeps them mounted for as long as it exists.
+    for path in temporary { await Self.detachWithoutBlocking(path) }
+    return try outcome.get()
   }
 
   package func delete(_ id: String) async throws {
@@ -67,8 +79,15 @@ package actor VolumeMounter {
 
   private func prepare(_ binding: VolumeBinding, at path: String, for task: ClusterTask, _ image: ImageDirectory) async throws {
     let id = binding.dataID
-    if busy[id] == nil { busy[id] = [] } else { await withCheckedContinuation { busy[id]?.append($0) } }
-    defer { if busy[id]?.isEmpty == false { busy[id]?.removeFirst().resume() } else { busy[id] = nil } }
+    while busy[id] != nil {
+      // A stream, because cancellation ends it: a task must be able to stop while another's mount hangs.
+      let (turn, waiter) = AsyncStream<Never>.makeStream()
+      busy[id]?.append(waiter)
+      for await _ in turn {}
+      try Task.checkCancellation()
+    }
+    busy[id] = []
+    defer { for waiter in busy.removeValue(forKey: id) ?? [] { waiter.finish() } }
     try Task.checkCancellation()
     if !binding.options.isEmpty {
       try await mount(binding, on: path)
@@ -85,6 +104,18 @@ package actor VolumeMounter {
     let copies =
       task.spec.container.mount(at: binding.target).map { !$0.noCopy && $0.subpath.isEmpty } != false && !binding.options.mountOptions.contains("ro")
     try await fill(binding, at: path, from: image, copies: copies)
+  }
+
+  private func bindMount(of binding: VolumeBinding, at path: String, for task: ClusterTask) async throws -> Mount {
+    let asked = task.spec.container.mount(at: binding.target)
+    var source = path
+    if let subpath = asked?.subpath, !subpath.isEmpty {
+      source = try await limited(binding.dataID, "the server of volume \(binding.name)") {
+        try Self.resolve(subpath, in: path, of: binding.name)
+      }
+    }
+    let isReadOnly = asked?.readOnly == true || binding.options.mountOptions.contains("ro")
+    return Mount(kind: .bind, source: source, target: binding.target, readOnly: isReadOnly)
   }
 
   private func mount(_ binding: VolumeBinding, on path: String) async throws {
@@ -144,7 +175,6 @@ package actor VolumeMounter {
 
   /// A container may have put a symbolic link there, which must not lead out of the volume.
   private static func resolve(_ subpath: String, in root: String, of volume: String) throws -> String {
-    if subpath.isEmpty { return root }
     let real = { (path: String) in
       realpath(path, nil).map { found in
         defer { free(found) }
@@ -166,6 +196,12 @@ package actor VolumeMounter {
   private static func isMountPoint(_ path: String) -> Bool {
     let device = { (path: String) in (try? FileManager.default.attributesOfItem(atPath: path))?[.systemNumber] as? Int }
     return device(path).map { $0 != device("\(path)/..") } ?? false
+  }
+
+  /// Unmounting may contact the server. If that does not answer, the thread goes on alone.
+  private static func detachWithoutBlocking(_ path: String) async {
+    // In a task of its own, so that it also happens after a cancellation.
+    await Task { _ = try? await withDeadline(.seconds(1)) { try await onOwnThread { detach(path) } } }.value
   }
 
   private static func detach(_ path: String) {

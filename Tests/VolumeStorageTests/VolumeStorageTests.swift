@@ -27,7 +27,8 @@ import Testing
 
   private func start(_ task: ClusterTask) async throws {
     let mounter = VolumeMounter(directories: directories, runDirectory: "\(base)/run")
-    try await mounter.withMounts(task.volumes, of: task, image: { [base] in try await $1("\(base)/image") }, { _ in })
+    try await mounter.withMounts(
+      task.volumes, of: task, image: { [base] in try await $1("\(base)/image") }, progress: { _ in }, { _ in })
   }
 
   @Test func aCopyKeepsModesLinksAndHoles() async throws {

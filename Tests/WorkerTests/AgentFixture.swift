@@ -13,8 +13,8 @@ struct AgentFixture: Sendable {
   let manager = FakeManager()
   /// Nil keeps the clock free of a sleeper that most tests do not want.
   var sweepInterval: Duration?
-  var namesInterval: Duration?
-  var firewallInterval: Duration?
+  /// Come after the secrets, and before the image and the network.
+  var reconcilers: [any NodeReconciler] = []
   var engineLooks: (whileWell: Duration, whileIll: Duration)?
   let directory = "\(NSTemporaryDirectory())/warren-worker-\(UUID().uuidString)"
 
@@ -50,18 +50,18 @@ struct AgentFixture: Sendable {
   func agent() async throws -> Agent {
     let clock = clock
     var configuration = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
-    configuration.secretsDirectory = "\(directory)/mounts"
     configuration.jitter = { 1 }
     configuration.boot = await BootID(rawValue: "\(engine.boots)")
     configuration.sweepInterval = sweepInterval
-    configuration.namesInterval = namesInterval
-    configuration.firewallInterval = firewallInterval
     configuration.engineLooks = engineLooks
     configuration.diskInterval = nil
     await manager.workerRestarted()
+    let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    let runtime = await engine.newLife()
+    let secrets = SecretReconciler(directory: "\(directory)/mounts", logger: logger)
     return Agent(
-      configuration: configuration, runtime: await engine.newLife(), session: manager, journal: try Journal(path: journalPath), clock: clock,
-      now: { clock.timestamp }, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      configuration: configuration, runtime: runtime, reconcilers: runtime.reconcilers(after: [secrets] + reconcilers),
+      session: manager, journal: try Journal(path: journalPath), clock: clock, now: { clock.timestamp }, logger: logger)
   }
 
   func loseJournal() { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) } }

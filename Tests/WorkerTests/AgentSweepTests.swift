@@ -36,32 +36,6 @@ struct AgentSweepTests {
     }
   }
 
-  @Test func nameServersAreLookedAtFromTheStartOn() async throws {
-    try await AgentFixture.with { original in
-      var node = original
-      node.namesInterval = .seconds(5)
-      try await node.life { _ in
-        for round in 1...3 {
-          try await eventually("containers have them") { await node.engine.renewals == round }
-          #expect(try await node.skipSleep() == .seconds(5))
-        }
-      }
-    }
-  }
-
-  @Test func firewallsAreLookedForMoreOftenThanLeftovers() async throws {
-    try await AgentFixture.with { original in
-      var node = original
-      node.firewallInterval = .seconds(30)
-      try await node.life { _ in
-        for round in 1...2 {
-          #expect(try await node.skipSleep() == .seconds(30))
-          try await eventually("the worker has looked") { await node.engine.reopenings == round }
-        }
-      }
-    }
-  }
-
   /// What is being made while the worker looks is no leftover.
   @Test func whatIsBeingMadeIsLeftAlone() async throws {
     try await AgentFixture.with { node in

@@ -38,7 +38,7 @@ struct CheckupTests {
   @Test func untilItIsReadyATaskIsInNoPort() {
     let readiness = check()
     var (machine, begun) = running { $0.readiness = readiness }
-    #expect(begun.contains(.start(address: "10.0.0.2", isPublished: false)))
+    #expect(begun.contains(.start(isPublished: false)))
     #expect(begun.contains(.probe(.readiness, readiness, after: .zero)))
     #expect(machine.record.status.health == TaskHealth(state: .starting, isReady: false) && !machine.record.status.isUp)
 
@@ -79,7 +79,7 @@ struct CheckupTests {
     var machine = TaskMachine(record: TaskRecord(assigned: standby), boot: BootID(rawValue: "1"))
     _ = machine.handle(.begin(nil), now: start)
     let made = machine.handle(.created(CreatedContainer(address: "10.0.0.2")), now: start)
-    #expect(made.last == .start(address: "10.0.0.2", isPublished: false) && machine.record.status.isStandby)
+    #expect(made.last == .start(isPublished: false) && machine.record.status.isStandby)
     standby.isStandby = false
     #expect(machine.handle(.assigned(standby), now: start) == [], "while it starts nothing can be led to it")
     #expect(machine.handle(.started(pid: 7), now: start).contains(.publish(true)) && machine.record.status.isServing)
@@ -119,7 +119,7 @@ struct CheckupTests {
       spec.liveness = liveness
       spec.restart.condition = .onFailure
     }
-    #expect(begun.contains(.start(address: "10.0.0.2", isPublished: true)) && machine.record.status.isUp)
+    #expect(begun.contains(.start(isPublished: true)) && machine.record.status.isUp)
     _ = machine.handle(.probed(.liveness, attempt: 0, well), now: at(1))
     _ = machine.handle(.probed(.liveness, attempt: 0, unwell()), now: at(6))
     let stopped = machine.handle(.probed(.liveness, attempt: 0, unwell("no answer within 3s")), now: at(11))
@@ -162,14 +162,14 @@ struct CheckupTests {
   @Test func theImagesCheckCountsAsBothUnlessTheServiceHasOne() {
     let image = check { $0.probe = .exec(["true"]) }
     var (machine, begun) = running(imageCheck: image) { _ in }
-    #expect(begun.contains(.start(address: "10.0.0.2", isPublished: false)) && begun.contains(.probe(.image, image, after: .zero)))
+    #expect(begun.contains(.start(isPublished: false)) && begun.contains(.probe(.image, image, after: .zero)))
     #expect(machine.handle(.probed(.image, attempt: 0, well), now: at(1)).contains(.publish(true)))
     for second in [11, 21] as [Double] { _ = machine.handle(.probed(.image, attempt: 0, unwell()), now: at(second)) }
     #expect(machine.handle(.probed(.image, attempt: 0, unwell()), now: at(31)).last == .stop)
 
     #expect(running(imageCheck: image) { $0.ignoresImageHealth = true }.0.record.status.health == nil)
     let own = running(imageCheck: image) { $0.liveness = check() }
-    #expect(own.1.contains(.start(address: "10.0.0.2", isPublished: true)) && !own.1.contains(.probe(.image, image, after: .zero)))
+    #expect(own.1.contains(.start(isPublished: true)) && !own.1.contains(.probe(.image, image, after: .zero)))
   }
 
   @Test func whatCouldNotBeAskedCountsForNothing() {

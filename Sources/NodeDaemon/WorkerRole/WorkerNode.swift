@@ -56,8 +56,8 @@ struct WorkerNode: Service {
     let key = try MeshKey(dataDirectory: data)
     let resolver = ResolverSupervisor(
       program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers, logger: logger)
-    let reconciler = NetworkReconciler(
-      node: nodeID, publicKey: key.publicKey, journal: journal, network: network,
+    let routing = ClusterRouting(
+      node: nodeID, publicKey: key.publicKey, network: network,
       mesh: Mesh(configuration.meshSettings(key, managers: managers), logger: logger), resolver: resolver, logger: logger)
     var node = try configuration.node()
     var place = ContainerdRuntime.Configuration(cluster: cluster, node: nodeID, dataDirectory: data)
@@ -67,19 +67,25 @@ struct WorkerNode: Service {
       return try await WarrenClient.connected(to: socket) { try await $0.stub.loadFromPeer(image, on: nodeID) }
     }
     let catalog = CatalogReconciler(
-      journal: journal, socket: KeptSocket(directory: network.configuration.runPath("docker")),
+      socket: KeptSocket(directory: network.configuration.runPath("docker")),
       routes: DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current), now: { .now }, logger: logger)
     let runtime = ContainerdRuntime(
       configuration: place, client: client, containers: containers,
-      images: images, network: network, cluster: reconciler, catalog: catalog, logger: logger)
+      images: images, network: network, logger: logger)
+    let volumes = VolumeReconciler(
+      directory: "\(data)/volumes", runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)",
+      checkBinds: { [containers] in try await containers.checkMounts($0) })
+    let reconcilers = ReconcilerList(
+      secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
+      images: ImageReconciler(runtime: runtime), volumes: volumes, catalog: catalog,
+      network: NetworkReconciler(
+        .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger))
     node.keys = keys
     node.memberID = member
-    var settings = Agent.Configuration(node: node)
-    settings.secretsDirectory = "/run/warren/secrets/\(cluster)-\(nodeID)"
     agent = Agent(
-      configuration: settings, runtime: runtime, session: session, journal: journal, network: reconciler, catalog: catalog, now: { .now },
-      logger: logger)
-    operations = WorkerOperations(agent: agent, runtime: runtime, now: { .now })
+      configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
+      journal: journal, now: { .now }, logger: logger)
+    operations = WorkerOperations(agent: agent, runtime: runtime, volumes: volumes, cluster: routing, now: { .now })
   }
 
   /// What the worker remembers, opened before the node is made: its session looks into it, too.

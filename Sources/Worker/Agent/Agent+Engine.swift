@@ -11,7 +11,7 @@ extension Agent {
   var node: ClusterNode {
     var node = configuration.node
     node.diskPressure = diskPressure
-    node.description.underlay = underlay
+    node.description = description
     switch engine {
     case .unknown: break
     case .well(let version): node.description.runtimeVersion = version
@@ -33,7 +33,7 @@ extension Agent {
 
   func reportEngine() async {
     await lookAtEngine(within: Self.nextLook)
-    underlay = await network?.underlay()
+    description = await reconcilers.describe(configuration.node.description)
     await tellNode()
   }
 

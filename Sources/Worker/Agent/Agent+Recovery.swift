@@ -13,10 +13,15 @@ extension Agent {
     }
     let states = Dictionary(found.map { ($0.id, $0.state) }, uniquingKeysWith: { first, _ in first })
     let alive = records.filter { !$0.status.state.isTerminal && states[$0.containerID] != nil }
-    let serving = alive.filter(Self.isServing).map { TaskContainer(task: $0.task, attempt: $0.attempt) }
-    try await patiently { try await self.runtime.restore(serving) }
+    let running = alive.compactMap { record -> AdoptedContainer? in
+      guard case .running? = states[record.containerID] else { return nil }
+      var container = TaskContainer(task: record.task, attempt: record.attempt)
+      container.task.status = record.status
+      return AdoptedContainer(container, isServing: Self.isServing(record))
+    }
+    try await patiently { try await self.lifecycle.restore(running) }
     let wanted = WantedContainers(containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)))
-    try await patiently { try await self.runtime.sweep { wanted } }
+    try await patiently { try await self.lifecycle.sweep { wanted } }
     for record in records {
       let container = TaskContainer(task: record.task, attempt: record.attempt)
       watch(record, found: states[container.id], births)
@@ -48,7 +53,7 @@ extension Agent {
   }
 
   /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and others may have
-  /// killed or made things behind our back. Beside that, follows what changes around containers that run.
+  /// killed or made things behind our back. Beside that, collects images when their disk is nearly full.
   func keepClean() async {
     let (signals, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     await withDiscardingTaskGroup { group in
@@ -56,14 +61,6 @@ extension Agent {
       if let interval = configuration.sweepInterval {
         group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { signal.yield() } }
       }
-      if let interval = configuration.namesInterval {
-        // After a power cut the node is up, with its containers, before its router is and tells it whom to ask.
-        group.addTask { repeat { await self.runtime.renewNameServers() } while (try? await self.clock.sleep(for: interval)) != nil }
-      }
-      if let interval = configuration.firewallInterval {
-        group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { await self.runtime.reopenNetwork() } }
-      }
-      group.addTask { await self.runtime.watchFirewall() }
       if let interval = configuration.diskInterval {
         group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { await self.collectImages() } }
       }
@@ -84,7 +81,7 @@ extension Agent {
   }
 
   private func sweep() async {
-    do { try await runtime.sweep { await self.wanted } } catch {
+    do { try await lifecycle.sweep { await self.wanted } } catch {
       if !Task.isCancelled { logger.warning("worker.sweep-failed", metadata: ["error": "\(error)"]) }
     }
   }

@@ -33,7 +33,7 @@ extension Agent {
   }
 
   private func stop(_ container: TaskContainer) async {
-    do { _ = try await runtime.stop(container) } catch {
+    do { _ = try await lifecycle.stop(container) } catch {
       logger.warning("task.stop-failed", metadata: ["task": "\(container.task.id)", "error": "\(error)"])
     }
   }

@@ -17,29 +17,19 @@ package actor Agent {
     package var engineLooks: (whileWell: Duration, whileIll: Duration)? = (.seconds(5), .seconds(1))
     /// How often leftovers are looked for beside the start and each return of the engine; nil for never.
     package var sweepInterval: Duration? = .seconds(600)
-    /// How often containers get the node's name servers, should those have changed; nil for never.
-    package var namesInterval: Duration? = .seconds(5)
-    /// How often it is looked whether a firewall has cut containers off; nil for never.
-    package var firewallInterval: Duration? = .seconds(30)
     /// How often the free space for images is checked; nil for never.
     package var diskInterval: Duration? = .seconds(10)
-    /// Where a container's secrets are mounted while it is created. No other agent may use it.
-    package var secretsDirectory: String
 
-    package init(node: ClusterNode) {
-      self.node = node
-      secretsDirectory = "/run/warren/secrets/\(node.id)"
-    }
+    package init(node: ClusterNode) { self.node = node }
   }
 
   let configuration: Configuration
   let runtime: any ContainerRuntime
   private let session: any ManagerSession
   let journal: Journal
-  private let secrets: SecretReconciler
-  /// Nil for a node without a cluster network.
-  let network: NetworkReconciler?
-  private let catalog: CatalogReconciler?
+  private let state: JournaledState
+  let reconcilers: ReconcilerList
+  let lifecycle: ContainerLifecycle
   let clock: any Clock<Duration>
   private let now: @Sendable () -> Timestamp
   let logger: Logger
@@ -57,25 +47,26 @@ package actor Agent {
   package var isConnected: Bool { hasRecovered && hasSession }
   var engine = EngineState.unknown
   var diskPressure = ""
-  var underlay: Underlay?
+  /// With what the reconcilers have added.
+  var description: NodeDescription
   /// The machine is shutting down: no task is supervised any more.
   var isShuttingDown = false
   /// The node as the manager of this session was told of it.
   private(set) var told: ClusterNode?
 
   package init(
-    configuration: Configuration, runtime: any ContainerRuntime, session: any ManagerSession, journal: Journal,
-    network: NetworkReconciler? = nil, catalog: CatalogReconciler? = nil, clock: any Clock<Duration> = .continuous,
+    configuration: Configuration, runtime: any ContainerRuntime, reconcilers: ReconcilerList,
+    session: any ManagerSession, journal: Journal, clock: any Clock<Duration> = .continuous,
     now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
     self.configuration = configuration
     self.runtime = runtime
     self.session = session
     self.journal = journal
-    self.network = network
-    self.catalog = catalog
-    secrets = SecretReconciler(
-      journal: journal, files: SecretFiles(directory: configuration.secretsDirectory), clock: clock, logger: logger)
+    self.reconcilers = reconcilers
+    state = JournaledState(journal, clock: clock, logger: logger)
+    lifecycle = ContainerLifecycle(runtime: runtime, reconcilers: reconcilers, logger: logger)
+    description = configuration.node.description
     self.clock = clock
     self.now = now
     self.logger = logger
@@ -126,8 +117,7 @@ package actor Agent {
     for _ in 0..<Int(patience / pause) {
       for supervisor in supervisors.values { supervisor.send(.forgotten) }
       if hasRecovered, supervisors.isEmpty {
-        await network?.remove()
-        await catalog?.closeSocket()
+        await reconcilers.leave()
         return true
       }
       do { try await clock.sleep(for: pause) } catch { return false }
@@ -170,10 +160,8 @@ package actor Agent {
 
   private func live(births: AsyncStream<TaskSupervisor>.Continuation) async throws {
     defer { births.finish() }
-    try await secrets.recover()
-    try await network?.recover()
-    try await catalog?.recover()
-    underlay = await network?.underlay()
+    await reconcilers.take(try await state.load())
+    description = await reconcilers.describe(configuration.node.description)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
         try await self.recover(births)
@@ -184,9 +172,12 @@ package actor Agent {
       // Before it has recovered, too: with an engine that does not answer it is the session that says so.
       group.addTask { await self.keepSession(births) }
       group.addTask { await self.watchEngine() }
-      group.addTask { await self.secrets.retryWrites() }
-      if let network { group.addTask { await network.run() } }
-      if let catalog { group.addTask { await catalog.run() } }
+      group.addTask {
+        // One child for both, because the reconcilers may have no background work, and a child that ends stops all.
+        async let retries: Void = self.state.retryWrites()
+        await self.reconcilers.run()
+        await retries
+      }
       try await group.next()
       group.cancelAll()
     }
@@ -247,9 +238,8 @@ package actor Agent {
       group.addTask {
         for try await assignment in assignments {
           // Dependencies first: they are in the journal before a task that needs them is.
-          await self.secrets.apply(assignment)
-          await self.network?.apply(assignment)
-          await self.catalog?.apply(assignment)
+          await self.state.save(assignment)
+          await self.reconcilers.take(assignment)
           await self.apply(assignment, births)
         }
       }
@@ -311,7 +301,7 @@ package actor Agent {
     let supervisor = TaskSupervisor(
       record, found: found,
       TaskSupervisor.Surroundings(
-        runtime: runtime, secrets: secrets, journal: journal, boot: configuration.boot, clock: clock, now: now,
+        runtime: runtime, lifecycle: lifecycle, journal: journal, boot: configuration.boot, clock: clock, now: now,
         report: { [outbox] in outbox.add($0) }, logger: logger, awaitPredecessors: { try await self.awaitPredecessors(of: $0) },
         networkOwner: { await self.networkOwner(for: $0) }))
     supervisors[record.task.id] = supervisor

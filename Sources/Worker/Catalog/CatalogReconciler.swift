@@ -2,50 +2,60 @@ package import ClusterModel
 package import DockerAPI
 package import Logging
 
-/// Keeps the journaled catalog, and serves the Docker API from it while a task of this node uses that.
-package actor CatalogReconciler {
-  private let journal: Journal
+/// Serves the Docker API from the journaled catalog while a task of this node uses it.
+package actor CatalogReconciler: NodeReconciler {
   private let socket: KeptSocket
   private let routes: DockerRoutes
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
   private var catalog = Catalog()
-  /// Ids of records that the journal lacks because its disk failed.
-  private var unsaved: Set<String> = []
+  private var hasLookedForSocket = false
   private var opening: Task<Void, any Error>?
   private var serving: Task<Void, Never>?
 
-  package init(journal: Journal, socket: KeptSocket, routes: DockerRoutes, now: @escaping @Sendable () -> Timestamp, logger: Logger) {
-    (self.journal, self.socket, self.routes, self.now, self.logger) = (journal, socket, routes, now, logger)
+  package init(socket: KeptSocket, routes: DockerRoutes, now: @escaping @Sendable () -> Timestamp, logger: Logger) {
+    self.socket = socket
+    self.routes = routes
+    self.now = now
+    self.logger = logger
   }
 
-  /// False after a start of the daemon means that running containers have a socket that no process serves.
-  var hasSocket: Bool { serving != nil }
-
-  /// Reads the journal. Call it once, before anything else.
-  func recover() async throws {
-    catalog = Catalog(try await journal.catalogRecords())
-    if let descriptor = socket.adopt() { serve(descriptor) }
+  package func take(_ state: Assignment) async {
+    _ = catalog.apply(state.catalog, isComplete: state.isComplete)
+    // After the catalog: requests may be waiting in the socket's backlog.
+    if !exchange(&hasLookedForSocket, with: true), let descriptor = socket.adopt() { serve(descriptor) }
+    if state.isComplete, catalog.records.isEmpty { closeSocket() }
   }
 
   /// Stops serving when it is cancelled. The socket stays for the next daemon.
-  func run() async {
+  package func run() async {
     // Only waits for the cancellation; the duration does not matter.
     while (try? await Task.sleep(for: .seconds(3600))) != nil {}
     serving?.cancel()
   }
 
-  func apply(_ assignment: Assignment) async {
-    let changed = catalog.apply(assignment.catalog, isComplete: assignment.isComplete).union(exchange(&unsaved, with: []))
-    if assignment.isComplete, catalog.records.isEmpty { closeSocket() }
-    if changed.isEmpty { return }
-    let changes = Changes(updated: changed.compactMap { catalog.records[$0] }, removed: changed.filter { catalog.records[$0] == nil }.sorted())
-    // A full disk must not hold up assignments. The next one tries again.
-    if (try? await journal.save(catalog: changes)) == nil { unsaved.formUnion(changed) }
+  package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
+    guard serving == nil else { return [] }
+    // The process that held their socket has ended, and only a new container can have the next one.
+    let users = running.map(\.container).filter { $0.task.spec.usesDockerAPI && $0.task.status.state != .stopping }
+    for container in users { logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"]) }
+    return Set(users.map(\.id))
   }
 
+  package nonisolated func prepare(
+    _ request: ContainerRequest, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    var inputs = request.inputs
+    for target in request.container.task.spec.container.options.dockerAPIPaths {
+      inputs.mounts.append(Mount(kind: .bind, source: try await socketPath(), target: target, readOnly: true))
+    }
+    return try await create(inputs)
+  }
+
+  package func leave() async { closeSocket() }
+
   /// The socket to mount into a container.
-  func socketPath() async throws -> String {
+  private func socketPath() async throws -> String {
     if serving == nil {
       let task = opening ?? Task { serve(try await socket.create()) }
       opening = task
@@ -55,7 +65,7 @@ package actor CatalogReconciler {
     return socket.path
   }
 
-  func closeSocket() {
+  private func closeSocket() {
     guard let task = serving.take() else { return }
     task.cancel()
     socket.remove()

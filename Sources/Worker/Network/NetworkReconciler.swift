@@ -1,209 +1,200 @@
 package import ClusterModel
 package import HostNetwork
 package import Logging
+import NIOConcurrencyHelpers
 
-/// Keeps the node's part of the cluster network as its journaled view says: addresses, mesh, virtual IPs and names.
-///
-/// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. What it has
-/// set up goes on working while the daemon is stopped.
-package actor NetworkReconciler {
-  private let node: NodeID
-  private let publicKey: [UInt8]
-  private let journal: Journal
+/// Gives each container its network namespace, address and name files, and leads published ports and virtual IPs to it.
+package struct NetworkReconciler: NodeReconciler {
+  package struct Configuration: Sendable {
+    /// Has the `hosts`, `hostname` and `resolv.conf` of each container.
+    package var filesDirectory: String
+    package var node: NodeID
+    /// How often containers get the node's name servers, should those have changed; nil for never.
+    package var namesInterval: Duration? = .seconds(5)
+    /// How often it is looked whether a firewall has cut containers off; nil for never.
+    package var firewallInterval: Duration? = .seconds(30)
+
+    package init(node: NodeID, filesDirectory: String) {
+      self.node = node
+      self.filesDirectory = filesDirectory
+    }
+  }
+
+  /// For requests that were on their way when the container was taken out of service.
+  private static let drainTime = Duration.milliseconds(500)
+  /// For a proxy to hear that a task stops: Traefik polls at best once a second, and waits up to two more between changes.
+  private static let lingerTime = Duration.seconds(5)
+
+  /// Nil for a node without a cluster network.
+  private let cluster: ClusterRouting?
+  private let configuration: Configuration
   private let network: NodeNetwork
-  private let mesh: Mesh
-  private let resolver: ResolverSupervisor
+  private let files: NameFiles
+  private let clock: any Clock<Duration>
   private let logger: Logger
-  private var router: ServiceRouter
-  /// Ids of records that the journal lacks because its disk failed.
-  private var unsaved: Set<String> = []
-  /// The local containers that take connections, with their addresses.
-  private var serving: [String: IPv4Address] = [:]
-  /// The UDP ports that local tasks publish.
-  private var publishedUDPPorts: Set<UInt16> = []
-  private var joined: (range: ClusterRange, blocks: [IPv4Subnet])?
-  /// Nothing is written before the node's containers are known.
-  private var isRestored = false
-  private var lastPass: Task<Void, any Error>?
-  private var reported: NetworkReport?
-  private var surveyed: Underlay?
-  private let work = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  /// The containers whose ports were published while their process started.
+  private let publishedEarly = NIOLockedValueBox<Set<String>>([])
+  /// Ends with the first sweep, which completes the node's recovery.
+  private let recovery = AsyncStream<Never>.makeStream()
 
   package init(
-    node: NodeID, publicKey: [UInt8], journal: Journal, network: NodeNetwork, mesh: Mesh, resolver: ResolverSupervisor, logger: Logger
+    _ configuration: Configuration, network: NodeNetwork, cluster: ClusterRouting?,
+    clock: any Clock<Duration> = .continuous, logger: Logger
   ) {
-    (self.node, self.publicKey, self.journal, self.network) = (node, publicKey, journal, network)
-    (self.mesh, self.resolver, self.logger) = (mesh, resolver, logger)
-    router = ServiceRouter(node: node)
+    self.configuration = configuration
+    self.network = network
+    self.cluster = cluster
+    self.clock = clock
+    self.logger = logger
+    let directories = DirectoryEntries(root: configuration.filesDirectory)
+    files = NameFiles(directories: directories, network: network, logger: logger)
   }
 
-  /// Reads the journal. Call it once, before anything else.
-  func recover() async throws { router.apply(Changes(updated: try await journal.networkRecords())) }
+  package func take(_ state: Assignment) async { await cluster?.take(state) }
 
-  /// Until it is cancelled.
-  func run() async {
+  package func run() async {
     await withDiscardingTaskGroup { group in
-      group.addTask { await self.mesh.run() }
-      group.addTask { await self.resolver.run() }
-      group.addTask { for await _ in self.mesh.changes { self.work.continuation.yield() } }
-      var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
-      for await _ in work.stream {
-        do {
-          try await reconcile()
-          try await save([])
-          backoff.reset()
-        } catch {
-          logger.warning("network.not-reconciled", metadata: ["error": "\(error)", "retry_in": "\(backoff.delay)"])
-          group.addTask { [delay = backoff.next()] in
-            try? await Task.sleep(for: delay)
-            self.work.continuation.yield()
-          }
-        }
+      if let cluster { group.addTask { await cluster.run() } }
+      // Before that, the published ports are not known, and a repair would remove them.
+      for await _ in recovery.stream {}
+      if Task.isCancelled { return }
+      if let interval = configuration.namesInterval {
+        // After a power cut the node is up, with its containers, before its router is and tells it whom to ask.
+        group.addTask { repeat { files.renewNameServers() } while (try? await clock.sleep(for: interval)) != nil }
       }
+      if let interval = configuration.firewallInterval {
+        group.addTask { while (try? await clock.sleep(for: interval)) != nil { await reopenFirewall() } }
+      }
+      await network.firewall.watch()
     }
   }
 
-  func apply(_ assignment: Assignment) async {
-    publishedUDPPorts.formUnion(assignment.tasks.updated.flatMap(\.udpHostPorts))
-    let changed = router.apply(assignment.network, isComplete: assignment.isComplete)
-    if changed.isEmpty { return }
-    work.continuation.yield()
-    // A full disk must not hold up assignments: removing a task may be what frees it.
-    if (try? await save(changed)) == nil { work.continuation.yield() }
-  }
-
-  /// What the managers need to know about this machine's network.
-  func underlay() async -> Underlay {
-    var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
-    if router.peers[node] != nil, let surveyed {
-      // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for nothing.
-      underlay.routes = surveyed.routes
-    } else if router.peers[node] == nil {
-      let bridge = network.configuration.bridge
-      let filter = await ForwardFilter.find(for: network.configuration)?.first { !$0.interfaces.contains(bridge) && !$0.isOpenedByWarren }
-      underlay.firewallProblem = filter.map { "the firewall \($0.table.prefix(64)) admits \(bridge) only; see: warren doctor" } ?? ""
+  package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
+    let addresses = network.addresses
+    var published: [String: PublishedTask] = [:]
+    for container in running.filter(\.isServing).map(\.container) {
+      guard let address = addresses[container.id] else { continue }
+      published[container.id] = PublishedTask(address: address.description, ports: container.task.spec.bridgedPorts)
     }
-    surveyed = underlay
-    return underlay
-  }
-
-  /// Sets the network up around the containers that a starting worker has found.
-  /// - Parameter writeRules: writes the node's tables for the first time.
-  func restore(serving containers: [TaskContainer], writeRules: @Sendable () async throws -> Void) async throws {
-    let addresses = network.addresses.filter { !network.configuration.subnet.contains($0.value) }
-    serving = addresses.filter { id, _ in containers.contains { $0.id == id } }
-    publishedUDPPorts.formUnion(try await journal.load().flatMap(\.task.udpHostPorts))
-    if router.range != nil {
-      try await join()
-      // The kernel's rules are those of the last daemon, and may lead to any of these.
-      await mesh.announce(serving: Set(serving.values), inUse: router.known)
-      await mesh.follow(plan, reservedPorts: publishedUDPPorts)
-      try await mesh.settle()
-      try await route(isDeferred: true)
+    let writeRules: @Sendable () async throws -> Void = { [published] in
+      try await network.restore(published: published)
     }
-    try await writeRules()
-    // Without a view, a resolver that still runs knows more than a new one would.
-    if router.range != nil { await resolver.restore(addresses.reduce(into: [:]) { $0[$1.key] = ($1.value, network.namespacePath($1.key)) }) }
-    isRestored = true
-    work.continuation.yield()
+    if let cluster { try await cluster.restore(running, writeRules: writeRules) } else { try await writeRules() }
+    return []
   }
 
-  /// Returns when the container's rules are in place and its lookups are answered.
-  func attach(_ container: TaskContainer, at address: IPv4Address, progress: @Sendable (String) -> Void) async throws {
-    // Only after the journal was lost. The rules of a daemon that ran since the boot still hold.
-    if !router.knows(container.task.id), await !network.firewall.hasClusterRules() {
-      progress("waiting for a manager to send the cluster network")
-      while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
+  package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
+    let container = request.container
+    let spec = container.task.spec
+    try HostPorts.check(spec.ports)
+    let owner = request.inputs.networkOwner ?? container
+    var inputs = request.inputs
+    inputs.network = ContainerInputs.Network(
+      namespace: owner.task.spec.network == .host ? nil : network.namespacePath(owner.id),
+      hostsFile: "\(files.directories.path(owner.id))/hosts",
+      hostnameFile: "\(files.directories.path(container.id))/hostname",
+      resolvConfFile: "\(files.directories.path(owner.id))/resolv.conf")
+    let hostname = container.task.hostname(on: configuration.node)
+    if spec.network == .host {
+      try files.write(for: container, hostname: hostname)
+      return try await create(inputs)
     }
-    try await reconcile()
-    try await resolver.attach(container.id, address: address, namespace: network.namespacePath(container.id))
+    // Only the namespace and the files must exist before the process is made; its address may follow while runc works.
+    try await network.makeNamespace(container.id)
+    async let connected = connect(container, progress: request.progress)
+    // After the namespace: `renewNameServers` takes files without one for those of a container with the node's network.
+    try files.write(for: container, hostname: hostname)
+    logger.trace("container.files-made", metadata: ["container": "\(container.id)"])
+    var created = try await create(inputs)
+    let address = try await connected?.description
+    logger.trace("container.made", metadata: ["container": "\(container.id)"])
+    try files.writeHosts(for: container, hostname: hostname, address: address)
+    created.address = address ?? ""
+    return created
   }
 
-  /// Lets go of every container for which the answer is false.
-  func keep(_ isKept: @escaping @Sendable (String) -> Bool) async {
-    if serving.keys.contains(where: { !isKept($0) }) { work.continuation.yield() }
-    serving = serving.filter { isKept($0.key) }
-    await resolver.keep(isKept)
+  package func transition(_ container: TaskContainer, to stage: ContainerStage) async throws {
+    let address = container.task.status.address
+    let ports = container.task.spec.bridgedPorts
+    let wasPublishedEarly = publishedEarly.withLockedValue { $0.remove(container.id) != nil }
+    switch stage {
+    case .starting:
+      // A port that no task serves yet refuses connections either way. One that is served must wait for the process.
+      guard try await network.firewall.publishFirst(container.id, address: address, ports: ports) else { return }
+      publishedEarly.withLockedValue { _ = $0.insert(container.id) }
+    case .serving:
+      if !wasPublishedEarly { try await network.firewall.publish(container.id, address: address, ports: ports) }
+      // A container on the bridge is behind no virtual IP.
+      guard let routed = IPv4Address(address), routed == container.task.address else { return }
+      try await cluster?.serve(container.id, at: routed)
+    case .notServing:
+      let hadPorts = try await network.firewall.withdraw(container.id)
+      try await cluster?.withdraw(container.id)
+      // Clients that never pause would go on sending to it. One that is stopped is still to answer them for a moment.
+      if hadPorts, ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: address) }
+    case .stopping:
+      do { try await drain(container) } catch  where !Task.isCancelled {
+        // Its removal tries that again.
+        logger.warning("network.withdraw-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
+      }
+    case .removing:
+      try await network.firewall.withdraw(container.id)
+      await cluster?.keep { $0 != container.id }
+    }
   }
 
-  /// Leads the service's virtual IP to the container.
-  func serve(_ container: String, at address: IPv4Address) async throws {
-    serving[container] = address
-    try await reconcile()
+  package func release(_ containerID: String) async throws {
+    if network.isAttached(containerID) { try await network.detach(containerID) }
+    try files.directories.remove(containerID)
   }
 
-  /// - Returns: its address, if it was serving.
-  @discardableResult
-  func withdraw(_ container: String) async throws -> IPv4Address? {
-    let address = serving.removeValue(forKey: container)
-    try await reconcile()
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
+    let filed = files.directories.names
+    let attached = network.inventory()
+    let kept = await wanted().containers
+    await cluster?.keep { kept.contains($0) || !attached.ids.contains($0) }
+    try await network.sweep(attached, keeping: kept)
+    for id in filed.subtracting(kept) { try files.directories.remove(id) }
+    recovery.continuation.finish()
+  }
+
+  package func describe(_ node: NodeDescription) async -> NodeDescription {
+    var node = node
+    node.underlay = await cluster?.underlay()
+    return node
+  }
+
+  package func leave() async { await cluster?.remove() }
+
+  /// Connects the container's namespace.
+  /// - Returns: its address; nil with `--network none`.
+  private func connect(_ container: TaskContainer, progress: @escaping @Sendable (String) -> Void) async throws -> IPv4Address? {
+    let task = container.task
+    guard task.spec.network == .bridge else { return nil }
+    if task.address == nil, task.spec.needsClusterNetwork {
+      throw WarrenError(.resourceExhausted, "task \(task.displayName) has no address; the cluster's range is full; remove a node or some tasks")
+    }
+    let address = try await network.connect(container.id, as: task.address)
+    if task.address != nil { try await cluster?.attach(container, at: address, progress: progress) }
     return address
   }
 
-  /// Returns when no other node leads new connections to the address.
-  /// - Parameter isPatient: waits for a peer whose daemon is restarting.
-  func drain(_ address: IPv4Address, isPatient: Bool) async throws { try await mesh.drain(address, isPatient: isPatient) }
-
-  func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
-
-  /// Takes the network off a machine that is no longer a node.
-  func remove() async {
-    isRestored = false
-    _ = await lastPass?.result
-    await mesh.follow(nil)
-    do { try await network.remove() } catch { logger.warning("network.not-removed", metadata: ["error": "\(error)"]) }
-    try? NetworkReport().write(for: network.configuration)
+  private func drain(_ container: TaskContainer) async throws {
+    let hadPorts = try await network.firewall.withdraw(container.id)
+    let address = try await cluster?.withdraw(container.id)
+    // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the wait.
+    if let address { try await cluster?.drain(address, isPatient: container.task.desiredState != .running) }
+    if hadPorts || address != nil { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
 
-  private var plan: MeshPlan? { MeshPlan(node: node, range: router.range, peers: router.peers, wanted: router.wantedPeers) }
-
-  /// One pass at a time, each with all that has changed until then.
-  private func reconcile() async throws {
-    let previous = lastPass
-    let pass = Task {
-      _ = await previous?.result
-      guard isRestored, router.range != nil else { return }
-      try await join()
-      await mesh.follow(plan, reservedPorts: publishedUDPPorts)
-      try await route(isDeferred: false)
-    }
-    lastPass = pass
-    try await pass.value
-  }
-
-  private func join() async throws {
-    guard let range = router.range, let blocks = router.peers[node]?.blocks, joined?.range != range || joined?.blocks != blocks else { return }
-    try await network.join(range, blocks: blocks)
-    joined = (range, blocks)
-  }
-
-  private func route(isDeferred: Bool) async throws {
-    let seen = await mesh.report
-    let addresses = Set(serving.values)
-    router.observe(seen.health)
-    router.setServing(addresses)
-    if let update = router.takeUpdate() {
-      let inUse = router.inUse
-      await resolver.apply(update)
-      try await network.firewall.apply(update, isDeferred: isDeferred)
-      // After the rules: a peer stops a task as soon as it is in use nowhere.
-      if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse) }
-    }
-    let report = NetworkReport(range: router.range, isMember: router.peers[node] != nil, mesh: seen)
-    if exchange(&reported, with: report) != report { try? report.write(for: network.configuration) }
-  }
-
-  private func save(_ ids: Set<String>) async throws {
-    let ids = ids.union(exchange(&unsaved, with: []))
-    if ids.isEmpty { return }
-    let changes = Changes(updated: ids.compactMap { router.records[$0] }, removed: ids.filter { router.records[$0] == nil }.sorted())
-    do { try await journal.save(network: changes) } catch {
-      unsaved.formUnion(ids)
-      throw error
-    }
+  /// Undoes what a firewall that was started or reloaded has done to containers. Cheap when there was none.
+  private func reopenFirewall() async {
+    // The next sweep does the same, and says louder what is wrong.
+    do { try await network.firewall.reopen() } catch { logger.debug("network.not-reopened", metadata: ["error": "\(error)"]) }
   }
 }
 
-extension ClusterTask {
-  fileprivate var udpHostPorts: [UInt16] { spec.ports.filter { $0.transport == .udp }.map(\.hostPort) }
+extension TaskSpec {
+  /// Those that have to be led to the container. With the host's network it listens on them itself.
+  var bridgedPorts: [PublishedPort] { network == .host ? [] : ports }
 }

@@ -1,6 +1,6 @@
 package import ClusterModel
 
-/// What the agent needs of a container engine and a network: implemented by `ContainerdRuntime`, and by a fake one in tests.
+/// What the agent needs of a container engine: implemented by `ContainerdRuntime`, and by a fake one in tests.
 ///
 /// A container belongs to one attempt of one task. Every call may be repeated, and may be interrupted at any point by a crash:
 /// `remove` and `sweep` find whatever was left.
@@ -11,25 +11,24 @@ package protocol ContainerRuntime: Sendable {
   func isAbsence(_ error: any Error) -> Bool
   /// Whether it failed because the container cannot run on this node, however often it is tried; another node may.
   func isUnsuitable(_ error: any Error) -> Bool
-  /// Makes the container with its network and files; its process waits. An image that is not on the node is fetched first; callers that
-  /// want the same one share its download.
+  /// Fetches the image if it is not on the node. Callers that want the same one share its download.
+  func image(
+    for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
+  ) async throws -> ContainerImage
+  /// Makes the container; its process waits.
   /// - Parameter inputs: valid until this returns.
-  func create(
-    _ container: TaskContainer, with inputs: ContainerInputs, progress: @escaping @Sendable (String) -> Void
-  ) async throws -> CreatedContainer
-  /// Lets the process run and, if it is to be published at once, leads its ports to it. Returns the process's pid.
-  func start(_ container: TaskContainer, address: String, isPublished: Bool) async throws -> Int
-  /// Leads the published ports and the virtual IP to a running container, or no longer.
-  func publish(_ container: TaskContainer, _ isPublished: Bool) async throws
+  func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer
+  /// Lets the process run, and returns its pid.
+  func start(_ container: TaskContainer) async throws -> Int
   /// Asks a running container how it is.
   /// - Throws: when it could not be asked, which says nothing about it.
   func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome
   /// Returns when the process has ended, also across restarts of the engine.
   /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code with it.
   func exit(of container: TaskContainer) async throws -> ExitStatus
-  /// Takes the task out of its published ports, sends the stop signal, waits for the grace, then kills. Returns how it ended, if it ran.
+  /// Sends the stop signal, waits for the grace, then kills. Returns how it ended, if it ran.
   func stop(_ container: TaskContainer) async throws -> ExitStatus?
-  /// Removes container, snapshot, network and files; fine when part or all of it is gone.
+  /// Removes container and snapshot; fine when part or all of it is gone.
   func remove(_ containerID: String) async throws
   /// Removes what is kept for a task across its attempts: its logs.
   func forget(_ task: TaskID) async throws
@@ -37,18 +36,10 @@ package protocol ContainerRuntime: Sendable {
   func lastLines(of task: TaskID) async -> [String]
   /// Everything of this node that exists in the engine.
   func containers() async throws -> [RuntimeContainer]
-  /// Leads the published ports to these containers, as far as they run, and to nothing else. For the start of a worker.
-  func restore(_ containers: [TaskContainer]) async throws
   /// Removes everything of this node that nobody wants. What cannot be removed now is met again by the next call.
   ///
   /// - Parameter wanted: asked after everything there is was listed, so that what is made meanwhile is not taken for a leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
-  /// Gives all containers the name servers that the node has now. Cheap when those are the same.
-  func renewNameServers() async
-  /// Undoes what a firewall that was started or reloaded has done to containers. Cheap when there was none.
-  func reopenNetwork() async
-  /// Does the same as soon as the firewall changes, until it is cancelled.
-  func watchFirewall() async
 
   /// Removes unused images while their disk is nearly full. Cheap otherwise.
   /// - Parameter needed: the images of the node's tasks, and those that their rollbacks need.
@@ -57,20 +48,6 @@ package protocol ContainerRuntime: Sendable {
 
   /// One element each time the engine is back after it was away.
   func reconnections() -> AsyncStream<Void>
-}
-
-/// What the node's other reconcilers prepared for a container. It may hold secrets, so it is never stored or logged.
-package struct ContainerInputs: Sendable {
-  /// In addition to the task's own.
-  package var mounts: [Mount] = []
-  /// `KEY=VALUE`; these win over the task's own.
-  package var env: [String] = []
-  /// For the image's registry.
-  package var login: RegistryLogin?
-  /// The container whose network namespace it joins.
-  package var networkOwner: TaskContainer?
-
-  package init() {}
 }
 
 /// What is known of a container once it is made.

@@ -1,10 +1,8 @@
 import ClusterModel
 import Containerd
-import Foundation
 import HostNetwork
 import Logging
 import SwiftProtobuf
-import VolumeStorage
 import WarrenAPI
 import WarrenProto
 
@@ -56,42 +54,18 @@ extension ContainerdRuntime {
     return origin.id == info.id ? origin : nil
   }
 
-  package func restore(_ containers: [TaskContainer]) async throws {
-    let running = Set(try await ours().filter { [.running, .paused, .unknown].contains($0.state) }.map(\.id))
-    // The process that held their socket has ended, and only a new container can have the next one.
-    for container in containers where running.contains(container.id) && container.task.spec.usesDockerAPI {
-      guard await catalog?.hasSocket == false else { break }
-      logger.warning("docker-api.socket-lost", metadata: ["container": "\(container.id)"])
-      _ = try? await containerStore.stop(container.id, grace: .zero)
-    }
-    let addresses = network.addresses
-    let serving = containers.filter { running.contains($0.id) }
-    var published: [String: PublishedTask] = [:]
-    for container in serving {
-      published[container.id] = addresses[container.id].map { PublishedTask(address: $0.description, ports: container.task.spec.bridgedPorts) }
-    }
-    guard let cluster else { return try await network.restore(published: published) }
-    try await cluster.restore(serving: serving) { [published] in try await network.restore(published: published) }
-  }
-
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
-    let (files, logs) = ("\(configuration.dataDirectory)/tasks", "\(configuration.dataDirectory)/logs")
-    let (filed, logged) = (Self.names(in: files), Self.names(in: logs))
-    let attached = network.inventory()
+    let logged = logs.names
     let grouped = containerStore.cgroups()
     let found = try await containerStore.list()
     let kept = await wanted()
     try await images.removeLeftovers()
-    try? await volumes.directories.removeLeftovers()
     for container in found where isOurs(container) && !kept.containers.contains(container.id) { await removeOrphan(container.id) }
     // What others made in this namespace is listed, too, and left alone.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers) where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
-    await cluster?.keep { kept.containers.contains($0) || !attached.ids.contains($0) }
-    try await network.sweep(attached, keeping: kept.containers)
-    for name in filed.subtracting(kept.containers) { try removeDirectory("\(files)/\(name)") }
-    for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try removeDirectory("\(logs)/\(name)") }
+    for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try logs.remove(name) }
   }
 
   /// One that cannot be removed now must not keep the others from running.
@@ -101,16 +75,6 @@ extension ContainerdRuntime {
       logger.info("container.removed-orphan", metadata: ["container": "\(id)"])
     } catch {
       logger.warning("container.orphan-stays", metadata: ["container": "\(id)", "error": "\(error)"])
-    }
-  }
-
-  static func names(in folder: String) -> Set<String> {
-    Set((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [])
-  }
-
-  func removeDirectory(_ path: String) throws {
-    do { try FileManager.default.removeItem(atPath: path) } catch {
-      if FileManager.default.fileExists(atPath: path) { throw error }
     }
   }
 

@@ -6,12 +6,19 @@ import VolumeStorage
 package struct WorkerOperations: NodeOperations {
   private let agent: Agent
   private let runtime: ContainerdRuntime
+  private let volumes: VolumeMounter
+  private let cluster: ClusterRouting?
   private let now: @Sendable () -> Timestamp
 
-  package init(agent: Agent, runtime: ContainerdRuntime, now: @escaping @Sendable () -> Timestamp) {
+  package init(
+    agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, cluster: ClusterRouting?,
+    now: @escaping @Sendable () -> Timestamp
+  ) {
     self.now = now
     self.agent = agent
     self.runtime = runtime
+    self.volumes = volumes.mounter
+    self.cluster = cluster
   }
 
   package func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
@@ -68,7 +75,7 @@ package struct WorkerOperations: NodeOperations {
     try await runtime.client.whileAnswering { try await runtime.images.prune { try await imagesInUse() } }
   }
 
-  package func listPeers() async throws -> [MeshPeerStatus] { try await runtime.cluster?.peers() ?? [] }
+  package func listPeers() async throws -> [MeshPeerStatus] { try await cluster?.peers() ?? [] }
 
   package func usage() async -> [ResourceUsage] {
     let reader = UsageReader(namespace: runtime.client.namespace)
@@ -87,23 +94,23 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func listVolumes(_ data: String?, withSizes: Bool) async -> [VolumeCopy] {
-    await runtime.volumes.directories.list(data, withSizes: withSizes)
+    await volumes.directories.list(data, withSizes: withSizes)
   }
 
   package func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
     if exclusive { try await agent.awaitRelease(of: data) }
-    try await runtime.volumes.directories.export(data, mayChange: !exclusive, to: write)
+    try await volumes.directories.export(data, mayChange: !exclusive, to: write)
   }
 
   package func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws {
-    try await runtime.volumes.directories.import(data, name: name, from: archive)
+    try await volumes.directories.import(data, name: name, from: archive)
   }
 
-  package func checksum(ofVolume data: String) async throws -> String { try await runtime.volumes.directories.checksum(data) }
+  package func checksum(ofVolume data: String) async throws -> String { try await volumes.directories.checksum(data) }
 
   package func deleteVolume(_ data: String) async throws {
     try await agent.awaitRelease(of: data)
-    try await runtime.volumes.delete(data)
+    try await volumes.delete(data)
   }
 
   /// Of every container, and of every task that is about to have one.

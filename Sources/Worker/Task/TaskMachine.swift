@@ -36,7 +36,7 @@ package struct TaskMachine: Sendable {
     case report(TaskStatus)
     case create
     case cancelCreate
-    case start(address: String, isPublished: Bool)
+    case start(isPublished: Bool)
     case watch
     case probe(Checkup.Role, HealthCheck, after: Duration)
     case publish(Bool)
@@ -121,7 +121,7 @@ package struct TaskMachine: Sendable {
       record.status.take(made)
       record.status.isStandby = record.task.isStandby
       let isPublished = container.task.readinessCheck == nil && !record.task.isStandby
-      return [.save, report(.starting, "", now), .start(address: made.address, isPublished: isPublished)]
+      return [.save, report(.starting, "", now), .start(isPublished: isPublished)]
     case (.started(let pid), .starting):
       phase = .running(since: now)
       record.status.pid = pid

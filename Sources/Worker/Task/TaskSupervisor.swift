@@ -8,7 +8,7 @@ import NIOConcurrencyHelpers
 package final class TaskSupervisor: Sendable {
   struct Surroundings: Sendable {
     var runtime: any ContainerRuntime
-    var secrets: SecretReconciler
+    var lifecycle: ContainerLifecycle
     var journal: Journal
     var boot: BootID
     var clock: any Clock<Duration>
@@ -103,8 +103,7 @@ package final class TaskSupervisor: Sendable {
             creation = work
             group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
           case .cancelCreate: creation?.cancel()
-          case .start(let address, let isPublished):
-            group.addTask { await self.start(container, address: address, isPublished: isPublished) }
+          case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
           case .watch: group.addTask { await self.watch(container) }
           case .probe(let role, let check, let delay): group.addTask { await self.probe(container, role, check, after: delay) }
           case .publish(let isPublished):
@@ -125,7 +124,7 @@ package final class TaskSupervisor: Sendable {
             let before = publication
             let work = Task {
               await self.end(before)
-              await self.remove(container.id)
+              await self.remove(container)
             }
             removal = work
             group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
@@ -154,19 +153,15 @@ package final class TaskSupervisor: Sendable {
 
   private func create(_ container: TaskContainer) async {
     do {
-      let progress: @Sendable (String) -> Void = { self.send(.progress($0)) }
       try await around.awaitPredecessors(container.task)
       let owner = try await awaitNetworkOwner(of: container.task)
       if owner == nil, case let name = container.task.spec.networkOf, !name.isEmpty {
         return send(.rejected(message: "service \(name), whose network it shares, does not run on this node"))
       }
       joined.withLockedValue { $0 = owner?.id }
-      let created = try await around.secrets.withInputs(for: container, progress: progress) { inputs in
-        var inputs = inputs
-        inputs.networkOwner = owner
-        return try await around.runtime.create(container, with: inputs, progress: progress)
-      }
-      send(.created(created))
+      var request = ContainerRequest(container) { self.send(.progress($0)) }
+      request.inputs.networkOwner = owner
+      send(.created(try await around.lifecycle.create(request)))
     } catch {
       log(.warning, "task.create-failed", container, error)
       send(failure(error))
@@ -189,13 +184,13 @@ package final class TaskSupervisor: Sendable {
     while (try? await around.clock.sleep(for: .seconds(1))) != nil {
       let owner = await around.networkOwner(container.task)?.id
       known = known ?? owner
-      if owner == nil || owner != known, (try? await around.runtime.stop(container)) != nil { return }
+      if owner == nil || owner != known, (try? await around.lifecycle.stop(container)) != nil { return }
     }
   }
 
-  private func start(_ container: TaskContainer, address: String, isPublished: Bool) async {
+  private func start(_ container: TaskContainer, isPublished: Bool) async {
     do {
-      let pid = try await around.runtime.start(container, address: address, isPublished: isPublished)
+      let pid = try await around.lifecycle.start(container, isPublished: isPublished)
       around.logger.info("task.started", metadata: metadata(container, ["pid": "\(pid)"]))
       send(.started(pid: pid))
     } catch {
@@ -225,7 +220,7 @@ package final class TaskSupervisor: Sendable {
   }
 
   private func publish(_ container: TaskContainer, _ isPublished: Bool) async {
-    if await persistently("task.publish-failed", { try await self.around.runtime.publish(container, isPublished) }) {
+    if await persistently("task.publish-failed", { try await self.around.lifecycle.publish(container, isPublished) }) {
       around.logger.info(isPublished ? "task.ready" : "task.not-ready", metadata: metadata(container, [:]))
     }
   }
@@ -253,7 +248,7 @@ package final class TaskSupervisor: Sendable {
     var backoff = ExponentialBackoff(Self.pauses)
     while !Task.isCancelled {
       do {
-        return send(.stopped(try await around.runtime.stop(container)))
+        return send(.stopped(try await around.lifecycle.stop(container)))
       } catch {
         if Task.isCancelled { return }
         log(.warning, "task.stop-failed", container, error)
@@ -264,8 +259,8 @@ package final class TaskSupervisor: Sendable {
     }
   }
 
-  private func remove(_ container: String) async {
-    if await persistently("container.remove-failed", { try await self.around.runtime.remove(container) }) {
+  private func remove(_ container: TaskContainer) async {
+    if await persistently("container.remove-failed", { try await self.around.lifecycle.remove(container) }) {
       send(.removed(lastLines: await around.runtime.lastLines(of: id)))
     }
   }

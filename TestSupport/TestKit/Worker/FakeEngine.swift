@@ -63,10 +63,6 @@ package actor FakeEngine {
 
   /// How often everything was looked through for leftovers.
   package private(set) var sweeps = 0
-  /// How often containers were given the node's name servers.
-  package private(set) var renewals = 0
-  /// How often it was looked whether a firewall is in the way.
-  package private(set) var reopenings = 0
 
   package init(clock: any Clock<Duration>, now: @escaping @Sendable () -> Timestamp) {
     self.clock = clock
@@ -177,7 +173,7 @@ extension FakeEngine {
     inputs[container] = seen
   }
 
-  func create(_ container: TaskContainer, _ caller: Int) async throws -> String {
+  func connect(_ container: TaskContainer, _ caller: Int) async throws -> String {
     let id = container.id
     try await pass(.connecting, caller)
     if containers[id] != nil { throw WarrenError(.alreadyExists, "there is a container \(id) already") }
@@ -185,17 +181,20 @@ extension FakeEngine {
     if !others.isEmpty { violations.append("\(id) was made beside \(others.sorted())") }
     containers[id] = Container(network: true, origin: container)
     logs.insert(container.task.id)
-    try await pass(.creating, caller)
-    containers[id]?.process = .created
-    try await pass(.created, caller)
     return "10.0.0.\(lastPid % 250 + 2)"
   }
 
-  func start(_ container: TaskContainer, address: String, _ caller: Int) async throws -> Int {
+  func create(_ id: String, _ caller: Int) async throws {
+    try await pass(.creating, caller)
+    containers[id]?.process = .created
+    try await pass(.created, caller)
+  }
+
+  func start(_ container: TaskContainer, _ caller: Int) async throws -> Int {
     try await pass(.starting, caller)
     guard case .created? = containers[container.id]?.process else { throw WarrenError(.notFound, "there is no container \(container.id) to start") }
     let pid = nextPid()
-    containers[container.id]?.process = .running(pid: pid, address: address)
+    containers[container.id]?.process = .running(pid: pid, address: container.task.status.address)
     starts[container.task.id, default: 0] += 1
     try await pass(.started, caller)
     return pid
@@ -226,7 +225,6 @@ extension FakeEngine {
 
   func stop(_ container: TaskContainer, _ caller: Int) async throws -> ExitStatus? {
     try await pass(.stopping, caller)
-    published.remove(container.id)
     if stubborn.contains(container.task.id) {
       try await clock.sleep(for: container.task.spec.container.stopGrace)
       exit(container.id, code: 137, reason: "killed by SIGKILL")
@@ -240,9 +238,13 @@ extension FakeEngine {
 
   func remove(_ id: String, _ caller: Int) async throws {
     try await pass(.removing, caller)
-    published.remove(id)
     containers[id]?.process = nil
     for waiter in waiters.removeValue(forKey: id) ?? [] { waiter.yield(nil) }
+  }
+
+  func withdraw(_ id: String, _ caller: Int) { if caller == life { published.remove(id) } }
+
+  func disconnect(_ id: String, _ caller: Int) async throws {
     try await pass(.disconnecting, caller)
     containers[id] = nil
     try await pass(.removed, caller)
@@ -279,11 +281,11 @@ extension FakeEngine {
     try await pass(.sweeping, caller)
     let (found, logged) = (Set(containers.keys), logs)
     let kept = await wanted()
-    for id in found.subtracting(kept.containers) { try await remove(id, caller) }
+    for id in found.subtracting(kept.containers) {
+      try await remove(id, caller)
+      try await disconnect(id, caller)
+    }
     logs.subtract(logged.subtracting(kept.tasks))
     sweeps += 1
   }
-
-  func renewNameServers(_ caller: Int) { if caller == life { renewals += 1 } }
-  func reopenNetwork(_ caller: Int) { if caller == life { reopenings += 1 } }
 }

@@ -11,22 +11,27 @@ package struct FakeRuntime: ContainerRuntime {
   package func isAbsence(_ error: any Error) -> Bool { (error as? WarrenError)?.code == .unavailable }
   package func isUnsuitable(_ error: any Error) -> Bool { false }
 
-  package func create(
-    _ container: TaskContainer, with inputs: ContainerInputs, progress: @escaping @Sendable (String) -> Void
-  ) async throws -> CreatedContainer {
+  /// What an agent needs beside this runtime, after `first`.
+  package func reconcilers(after first: [any NodeReconciler] = []) -> ReconcilerList {
+    ReconcilerList(first + [ImageReconciler(runtime: self), FakeNetwork(engine: engine, life: life)])
+  }
+
+  package func image(
+    for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
+  ) async throws -> ContainerImage {
     let image = container.task.spec.container.image
     progress("pulling \(image)")
     try await engine.fetchImage(image, life)
-    try await engine.record(inputs, of: container.id)
-    return CreatedContainer(address: try await engine.create(container, life), imageCheck: await engine.imageChecks[image])
+    return .fake()
   }
 
-  package func start(_ container: TaskContainer, address: String, isPublished: Bool) async throws -> Int {
-    let pid = try await engine.start(container, address: address, life)
-    if isPublished { try await engine.publish(container.id, true, life) }
-    return pid
+  package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
+    try await engine.record(inputs, of: container.id)
+    try await engine.create(container.id, life)
+    return CreatedContainer(address: "", imageCheck: await engine.imageChecks[container.task.spec.container.image])
   }
-  package func publish(_ container: TaskContainer, _ isPublished: Bool) async throws { try await engine.publish(container.id, isPublished, life) }
+
+  package func start(_ container: TaskContainer) async throws -> Int { try await engine.start(container, life) }
   package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome {
     try await engine.probe(container, check, life)
   }
@@ -37,13 +42,9 @@ package struct FakeRuntime: ContainerRuntime {
   package func lastLines(of task: TaskID) async -> [String] { engine.lastLines }
   package func containers() async throws -> [RuntimeContainer] { try await engine.list(life) }
 
-  package func restore(_ containers: [TaskContainer]) async throws { try await engine.restore(containers, life) }
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws { try await engine.sweep(wanted, life) }
-  package func renewNameServers() async { await engine.renewNameServers(life) }
-  package func watchFirewall() {}
 
   package func collectImages(keeping needed: @Sendable () async -> Set<String>) -> String { "" }
 
-  package func reopenNetwork() async { await engine.reopenNetwork(life) }
   package func reconnections() -> AsyncStream<Void> { engine.reconnections.stream() }
 }

@@ -1,5 +1,6 @@
 import ClusterModel
 import Containerd
+import DockerAPI
 import Foundation
 import HostNetwork
 import Logging
@@ -61,27 +62,52 @@ struct WorkerNode: Sendable {
   ) async throws -> R {
     await manager.workerRestarted()
     let runtime = try runtime()
+    let volumes = volumes()
     try FileManager.default.createDirectory(atPath: dataDirectory, withIntermediateDirectories: true)
     var configuration = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
     configuration.sweepInterval = sweepInterval
     configuration.diskInterval = nil
     // Tests that move the clock are about the sweep.
-    if sweepInterval != nil { (configuration.engineLooks, configuration.namesInterval, configuration.firewallInterval) = (nil, nil, nil) }
+    if sweepInterval != nil { configuration.engineLooks = nil }
     let agent = Agent(
-      configuration: configuration, runtime: runtime, session: manager, journal: try Journal(path: journalPath), clock: clock, now: { Self.now() },
-      logger: logger)
+      configuration: configuration, runtime: runtime,
+      reconcilers: try reconcilers(volumes: volumes, hasUpkeep: sweepInterval == nil), session: manager,
+      journal: try Journal(path: journalPath), clock: clock, now: { Self.now() }, logger: logger)
     let work = Task { try await agent.run() }
     let result: Result<R, any Error>
-    let operations = WorkerOperations(agent: agent, runtime: runtime, now: { .epoch })
+    let operations = WorkerOperations(agent: agent, runtime: runtime, volumes: volumes, cluster: nil, now: { .epoch })
     do { result = .success(try await body(operations)) } catch { result = .failure(error) }
     work.cancel()
     _ = await work.result
     return try result.get()
   }
 
-  func runtime(parallelCreations: Int = 8) throws -> ContainerdRuntime {
-    var configuration = ContainerdRuntime.Configuration(cluster: "c1", node: "n1", dataDirectory: dataDirectory)
-    configuration.parallelCreations = parallelCreations
+  func volumes() -> VolumeReconciler {
+    VolumeReconciler(
+      directory: "\(dataDirectory)/volumes", runDirectory: "\(box.directory)/mounts",
+      checkBinds: { try await box.containers.checkMounts($0) })
+  }
+
+  func reconcilers(
+    volumes: VolumeReconciler? = nil, parallelCreations: Int = 8, hasUpkeep: Bool = true
+  ) throws -> ReconcilerList {
+    var configuration = NetworkReconciler.Configuration(node: "n1", filesDirectory: "\(dataDirectory)/tasks")
+    if !hasUpkeep {
+      configuration.namesInterval = nil
+      configuration.firewallInterval = nil
+    }
+    let catalog = CatalogReconciler(
+      socket: KeptSocket(directory: "\(box.directory)/docker"),
+      routes: DockerRoutes(cluster: "c1", node: "n1", version: "test"), now: { Self.now() }, logger: logger)
+    return ReconcilerList(
+      secrets: SecretReconciler(directory: "\(box.directory)/secrets", logger: logger),
+      images: ImageReconciler(runtime: try runtime()), volumes: volumes ?? self.volumes(), catalog: catalog,
+      network: NetworkReconciler(configuration, network: try network(), cluster: nil, logger: logger),
+      parallelCreations: parallelCreations)
+  }
+
+  func runtime() throws -> ContainerdRuntime {
+    let configuration = ContainerdRuntime.Configuration(cluster: "c1", node: "n1", dataDirectory: dataDirectory)
     return ContainerdRuntime(
       configuration: configuration, client: box.client, containers: box.containers, images: box.images, network: try network(), logger: logger)
   }
@@ -133,7 +159,7 @@ struct WorkerNode: Sendable {
   func surroundings() async throws -> [String] {
     let links = Self.names(in: "/sys/class/net/\(bridge)/brif").count
     let leases = try await box.client.leaseCount()
-    let mounts = try String(contentsOfFile: "/proc/self/mounts", encoding: .utf8).split(separator: "\n")
+    let mounts = KernelFile.text("/proc/self/mounts").split(separator: "\n")
       .compactMap { $0.split(separator: " ").dropFirst().first }.filter { $0.hasPrefix(box.directory) || $0.hasPrefix("/run/netns/\(bridge)-") }
     let rules = try await shell("nft -s list table ip \(bridge) | grep dnat | grep -v 'ct status'")
     let strays = box.containers.cgroups().subtracting(try await box.containers.list().map(\.id))

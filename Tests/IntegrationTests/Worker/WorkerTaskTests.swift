@@ -224,8 +224,9 @@ import Worker
   /// A client that keeps its port and never pauses is a flow, which the kernel leads to where it began.
   @Test func aUDPClientLeavesATaskThatIsNoLongerReady() async throws {
     try await WorkerNode.with(26) { node in
-      let (runtime, network) = (try node.runtime(), try node.network())
-      try await runtime.restore([])
+      let reconcilers = try node.reconcilers()
+      let network = try node.network()
+      _ = try await reconcilers.restore([])
       let client = """
         import socket, sys
         s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("127.0.0.1", 18515)); s.settimeout(0.1)
@@ -248,10 +249,10 @@ import Worker
             """
           group.addTask { _ = try? await Tool.run("ip", ["netns", "exec", "\(node.bridge)-\(id)-0", "python3", "-c", server]) }
         }
-        try await runtime.publish(containers[0], true)
+        try await reconcilers.transition(containers[0], to: .serving)
         #expect(try await Tool.run("python3", ["-c", client, "a"]).text == "a\n")
-        try await runtime.publish(containers[1], true)
-        try await runtime.publish(containers[0], false)
+        try await reconcilers.transition(containers[1], to: .serving)
+        try await reconcilers.transition(containers[0], to: .notServing)
         #expect(try await Tool.run("python3", ["-c", client, "b"]).text == "b\n")
         group.cancelAll()
       }
@@ -262,10 +263,13 @@ import Worker
   @Test func mountsAreLookedAtBeforeTheTasksTurn() async throws {
     try await WorkerNode.with(24) { node in
       try await node.life { _ in
-        let runtime = try node.runtime(parallelCreations: 0)
+        let reconcilers = try node.reconcilers(parallelCreations: 0)
         let task = node.task("t") { $0.container.mounts = [Mount(kind: .bind, source: "/no/such", target: "/x")] }
         let error = await #expect(throws: WarrenError.self) {
-          try await withDeadline(.seconds(60)) { try await runtime.create(TaskContainer(task: task, attempt: 0), with: ContainerInputs()) { _ in } }
+          try await withDeadline(.seconds(60)) {
+            let request = ContainerRequest(TaskContainer(task: task, attempt: 0)) { _ in }
+            return try await reconcilers.prepare(request) { _ in CreatedContainer(address: "") }
+          }
         }
         #expect(error?.message.contains("there is no /no/such") == true, "\(error?.message ?? "")")
       }

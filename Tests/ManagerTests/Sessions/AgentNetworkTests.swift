@@ -16,9 +16,10 @@ import Worker
     let session = try fixture.session(seeds: fixture.addresses)
     var configuration = Agent.Configuration(node: SessionFixture.node)
     (configuration.sweepInterval, configuration.engineLooks, configuration.jitter) = (nil, nil, { 1 })
-    (configuration.namesInterval, configuration.firewallInterval) = (nil, nil)
+    let runtime = await engine.newLife()
     let agent = Agent(
-      configuration: configuration, runtime: await engine.newLife(), session: session, journal: fixture.journal, clock: clock,
+      configuration: configuration, runtime: runtime, reconcilers: runtime.reconcilers(), session: session,
+      journal: fixture.journal, clock: clock,
       now: { clock.timestamp }, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     let work = Task { try await agent.run() }
     defer { work.cancel() }

@@ -1,0 +1,16 @@
+/// Runs `work`, and reports the reason while it takes longer than a second. Quick work reports nothing, because each
+/// report is a write to the cluster's log.
+/// - Parameter progress: gets the reason, and an empty text when the work has succeeded.
+package func reportingDelay<Value>(
+  _ reason: String, to progress: @escaping @Sendable (String) -> Void, _ work: () async throws -> Value
+) async throws -> Value {
+  let report = Task {
+    try await Task.sleep(for: .seconds(1))
+    progress(reason)
+  }
+  defer { report.cancel() }
+  let value = try await work()
+  report.cancel()
+  if case .success = await report.result { progress("") }
+  return value
+}

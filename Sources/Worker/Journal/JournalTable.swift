@@ -1,0 +1,79 @@
+import ClusterModel
+import Logging
+
+/// Writes one kind of record to the journal, and keeps the changes that a failing disk has refused.
+actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID: Sendable {
+  private let name: String
+  private let read: @Sendable () async throws -> (records: [Record], unreadable: [Record.ID])
+  private let write: @Sendable (Changes<Record>) async throws -> Void
+  private let logger: Logger
+  private var updated: [Record.ID: Record] = [:]
+  private var removed: Set<Record.ID> = []
+  /// Whether `updated` is all that the table should hold.
+  private var isComplete = false
+  private var lastWrite: Task<Bool, Never>?
+
+  init(
+    _ name: String, logger: Logger,
+    read: @escaping @Sendable () async throws -> (records: [Record], unreadable: [Record.ID]),
+    write: @escaping @Sendable (Changes<Record>) async throws -> Void
+  ) {
+    self.name = name
+    self.logger = logger
+    self.read = read
+    self.write = write
+  }
+
+  /// Writes these changes and all that are left from earlier calls, one call at a time.
+  /// - Returns: false when the disk failed.
+  func save(_ changes: Changes<Record>, isComplete: Bool) async -> Bool {
+    let previous = lastWrite
+    let write = Task {
+      _ = await previous?.value
+      merge(changes, isComplete: isComplete)
+      return await flush()
+    }
+    lastWrite = write
+    return await write.value
+  }
+
+  private func merge(_ changes: Changes<Record>, isComplete: Bool) {
+    if isComplete { reset(isComplete: true) }
+    for id in changes.removed {
+      updated[id] = nil
+      removed.insert(id)
+    }
+    for record in changes.updated {
+      updated[record.id] = record
+      removed.remove(record.id)
+    }
+  }
+
+  private func flush() async -> Bool {
+    do {
+      let changes = try await unsaved()
+      if !changes.isEmpty { try await write(changes) }
+      reset(isComplete: false)
+      return true
+    } catch {
+      logger.warning("journal.write-failed", metadata: ["kind": "\(name)", "error": "\(error)"])
+      return false
+    }
+  }
+
+  private func unsaved() async throws -> Changes<Record> {
+    guard isComplete else { return Changes(updated: Array(updated.values), removed: Array(removed)) }
+    // Each session begins with the complete state, and an idle node must write nothing.
+    let (records, unreadable) = try await read()
+    let stored = Dictionary(records.map { ($0.id, $0) }) { $1 }
+    return Changes(
+      updated: updated.values.filter { stored[$0.id] != $0 },
+      removed: (stored.keys + unreadable).filter { updated[$0] == nil })
+  }
+
+  private func reset(isComplete: Bool) {
+    updated = [:]
+    removed = []
+    self.isComplete = isComplete
+  }
+}

@@ -1,0 +1,86 @@
+import ClusterModel
+import Logging
+
+/// The node's desired state on its way from the session, through the journal, to the reconcilers.
+///
+/// Tasks are only read here. Their supervisors write them, together with their progress.
+struct JournaledState: Sendable {
+  private let journal: Journal
+  private let secrets: JournalTable<NodeSecret>
+  private let network: JournalTable<NetworkRecord>
+  private let catalog: JournalTable<CatalogRecord>
+  private let clock: any Clock<Duration>
+  private let logger: Logger
+  private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+  init(_ journal: Journal, clock: any Clock<Duration>, logger: Logger) {
+    self.journal = journal
+    self.clock = clock
+    self.logger = logger
+    secrets = JournalTable(
+      "secrets", logger: logger,
+      read: {
+        let (records, unreadable) = try await journal.secrets()
+        return (records, unreadable)
+      },
+      write: { try await journal.save(secrets: $0) })
+    network = JournalTable(
+      "network", logger: logger,
+      read: {
+        let records = try await journal.networkRecords()
+        return (records, [])
+      },
+      write: { try await journal.save(network: $0) })
+    catalog = JournalTable(
+      "catalog", logger: logger,
+      read: {
+        let records = try await journal.catalogRecords()
+        return (records, [])
+      },
+      write: { try await journal.save(catalog: $0) })
+  }
+
+  /// The journal's contents. Not marked complete: the journal may have been lost, so absence proves nothing.
+  func load() async throws -> Assignment {
+    var state = Assignment()
+    let (secrets, unreadable) = try await journal.secrets()
+    // A manager sends them again. Until then, only the tasks that need them wait.
+    for id in unreadable { logger.error("secret.unreadable", metadata: ["value": "\(id)"]) }
+    state.secrets.updated = secrets
+    state.network.updated = try await journal.networkRecords()
+    state.catalog.updated = try await journal.catalogRecords()
+    state.tasks.updated = try await journal.load().map(\.task)
+    return state
+  }
+
+  /// Leaves a failed write to `retryWrites`. A full disk must not hold up assignments: removing a task may free it.
+  func save(_ assignment: Assignment) async {
+    if await !write(assignment) { failures.continuation.yield() }
+  }
+
+  /// Retries failed writes until it is cancelled.
+  func retryWrites() async {
+    for await _ in failures.stream {
+      var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
+      while (try? await clock.sleep(for: backoff.next())) != nil, await !write(Assignment()) {}
+    }
+  }
+
+  private func write(_ assignment: Assignment) async -> Bool {
+    var storable = assignment.secrets
+    storable.updated = storable.updated.map(\.forJournal)
+    let hasSecrets = await secrets.save(storable, isComplete: assignment.isComplete)
+    let hasNetwork = await network.save(assignment.network, isComplete: assignment.isComplete)
+    let hasCatalog = await catalog.save(assignment.catalog, isComplete: assignment.isComplete)
+    return hasSecrets && hasNetwork && hasCatalog
+  }
+}
+
+extension NodeSecret {
+  /// A memory-only secret is journaled without its value, so that a task can say why it waits.
+  fileprivate var forJournal: NodeSecret {
+    var secret = self
+    if isMemoryOnly { secret.data = nil }
+    return secret
+  }
+}

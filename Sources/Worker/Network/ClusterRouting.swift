@@ -1,0 +1,192 @@
+package import ClusterModel
+package import HostNetwork
+package import Logging
+
+/// Keeps the node's part of the cluster network as its journaled view says: addresses, mesh, virtual IPs and names.
+///
+/// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. What it has
+/// set up goes on working while the daemon is stopped.
+package actor ClusterRouting {
+  private let node: NodeID
+  private let publicKey: [UInt8]
+  private let network: NodeNetwork
+  private let mesh: Mesh
+  private let resolver: ResolverSupervisor
+  private let logger: Logger
+  private var router: ServiceRouter
+  /// The local containers that take connections, with their addresses.
+  private var serving: [String: IPv4Address] = [:]
+  /// The UDP ports that local tasks publish.
+  private var publishedUDPPorts: Set<UInt16> = []
+  private var joined: (range: ClusterRange, blocks: [IPv4Subnet])?
+  /// Nothing is written before the node's containers are known.
+  private var isRestored = false
+  private var lastPass: Task<Void, any Error>?
+  private var reported: NetworkReport?
+  private var surveyed: Underlay?
+  private let work = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+  package init(
+    node: NodeID, publicKey: [UInt8], network: NodeNetwork, mesh: Mesh, resolver: ResolverSupervisor, logger: Logger
+  ) {
+    self.node = node
+    self.publicKey = publicKey
+    self.network = network
+    self.mesh = mesh
+    self.resolver = resolver
+    self.logger = logger
+    router = ServiceRouter(node: node)
+  }
+
+  /// Until it is cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { await self.mesh.run() }
+      group.addTask { await self.resolver.run() }
+      group.addTask { for await _ in self.mesh.changes { self.work.continuation.yield() } }
+      var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
+      for await _ in work.stream {
+        do {
+          try await reconcile()
+          backoff.reset()
+        } catch {
+          logger.warning("network.not-reconciled", metadata: ["error": "\(error)", "retry_in": "\(backoff.delay)"])
+          group.addTask { [delay = backoff.next()] in
+            try? await Task.sleep(for: delay)
+            self.work.continuation.yield()
+          }
+        }
+      }
+    }
+  }
+
+  func take(_ state: Assignment) {
+    publishedUDPPorts.formUnion(state.tasks.updated.flatMap(\.udpHostPorts))
+    if !router.apply(state.network, isComplete: state.isComplete).isEmpty { work.continuation.yield() }
+  }
+
+  /// What the managers need to know about this machine's network.
+  func underlay() async -> Underlay {
+    var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
+    if router.peers[node] != nil, let surveyed {
+      // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for nothing.
+      underlay.routes = surveyed.routes
+    } else if router.peers[node] == nil {
+      let bridge = network.configuration.bridge
+      let filter = await ForwardFilter.find(for: network.configuration)?.first { !$0.interfaces.contains(bridge) && !$0.isOpenedByWarren }
+      underlay.firewallProblem = filter.map { "the firewall \($0.table.prefix(64)) admits \(bridge) only; see: warren doctor" } ?? ""
+    }
+    surveyed = underlay
+    return underlay
+  }
+
+  /// Sets the network up around the containers that a starting worker has found.
+  /// - Parameter writeRules: writes the node's tables for the first time.
+  func restore(_ running: [AdoptedContainer], writeRules: @Sendable () async throws -> Void) async throws {
+    let addresses = network.addresses.filter { !network.configuration.subnet.contains($0.value) }
+    serving = addresses.filter { id, _ in running.contains { $0.isServing && $0.container.id == id } }
+    publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
+    if router.range != nil {
+      try await join()
+      // The kernel's rules are those of the last daemon, and may lead to any of these.
+      await mesh.announce(serving: Set(serving.values), inUse: router.known)
+      await mesh.follow(plan, reservedPorts: publishedUDPPorts)
+      try await mesh.settle()
+      try await route(isDeferred: true)
+    }
+    try await writeRules()
+    // Without a view, a resolver that still runs knows more than a new one would.
+    if router.range != nil { await resolver.restore(addresses.reduce(into: [:]) { $0[$1.key] = ($1.value, network.namespacePath($1.key)) }) }
+    isRestored = true
+    work.continuation.yield()
+  }
+
+  /// Returns when the container's rules are in place and its lookups are answered.
+  func attach(_ container: TaskContainer, at address: IPv4Address, progress: @Sendable (String) -> Void) async throws {
+    // Only after the journal was lost. The rules of a daemon that ran since the boot still hold.
+    if !router.knows(container.task.id), await !network.firewall.hasClusterRules() {
+      progress("waiting for a manager to send the cluster network")
+      while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
+    }
+    try await reconcile()
+    try await resolver.attach(container.id, address: address, namespace: network.namespacePath(container.id))
+  }
+
+  /// Lets go of every container for which the answer is false.
+  func keep(_ isKept: @escaping @Sendable (String) -> Bool) async {
+    if serving.keys.contains(where: { !isKept($0) }) { work.continuation.yield() }
+    serving = serving.filter { isKept($0.key) }
+    await resolver.keep(isKept)
+  }
+
+  /// Leads the service's virtual IP to the container.
+  func serve(_ container: String, at address: IPv4Address) async throws {
+    serving[container] = address
+    try await reconcile()
+  }
+
+  /// - Returns: its address, if it was serving.
+  @discardableResult
+  func withdraw(_ container: String) async throws -> IPv4Address? {
+    let address = serving.removeValue(forKey: container)
+    try await reconcile()
+    return address
+  }
+
+  /// Returns when no other node leads new connections to the address.
+  /// - Parameter isPatient: waits for a peer whose daemon is restarting.
+  func drain(_ address: IPv4Address, isPatient: Bool) async throws { try await mesh.drain(address, isPatient: isPatient) }
+
+  func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
+
+  /// Takes the network off a machine that is no longer a node.
+  func remove() async {
+    isRestored = false
+    _ = await lastPass?.result
+    await mesh.follow(nil)
+    do { try await network.remove() } catch { logger.warning("network.not-removed", metadata: ["error": "\(error)"]) }
+    try? NetworkReport().write(for: network.configuration)
+  }
+
+  private var plan: MeshPlan? { MeshPlan(node: node, range: router.range, peers: router.peers, wanted: router.wantedPeers) }
+
+  /// One pass at a time, each with all that has changed until then.
+  private func reconcile() async throws {
+    let previous = lastPass
+    let pass = Task {
+      _ = await previous?.result
+      guard isRestored, router.range != nil else { return }
+      try await join()
+      await mesh.follow(plan, reservedPorts: publishedUDPPorts)
+      try await route(isDeferred: false)
+    }
+    lastPass = pass
+    try await pass.value
+  }
+
+  private func join() async throws {
+    guard let range = router.range, let blocks = router.peers[node]?.blocks, joined?.range != range || joined?.blocks != blocks else { return }
+    try await network.join(range, blocks: blocks)
+    joined = (range, blocks)
+  }
+
+  private func route(isDeferred: Bool) async throws {
+    let seen = await mesh.report
+    let addresses = Set(serving.values)
+    router.observe(seen.health)
+    router.setServing(addresses)
+    if let update = router.takeUpdate() {
+      let inUse = router.inUse
+      await resolver.apply(update)
+      try await network.firewall.apply(update, isDeferred: isDeferred)
+      // After the rules: a peer stops a task as soon as it is in use nowhere.
+      if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse) }
+    }
+    let report = NetworkReport(range: router.range, isMember: router.peers[node] != nil, mesh: seen)
+    if exchange(&reported, with: report) != report { try? report.write(for: network.configuration) }
+  }
+}
+
+extension ClusterTask {
+  fileprivate var udpHostPorts: [UInt16] { spec.ports.filter { $0.transport == .udp }.map(\.hostPort) }
+}

@@ -1,0 +1,59 @@
+import ClusterModel
+import Foundation
+import HostNetwork
+import Logging
+
+/// The `hosts`, `hostname` and `resolv.conf` of each container of the node.
+struct NameFiles: Sendable {
+  let directories: DirectoryEntries
+  let network: NodeNetwork
+  let logger: Logger
+
+  /// Writes all three, without the container's address.
+  func write(for container: TaskContainer, hostname: String) throws {
+    let mode = container.task.spec.network
+    let resolver =
+      mode == .host ? HostFiles.nodeResolver() : resolverText(isInClusterNetwork: container.task.address != nil)
+    if mode == .bridge, !ResolverConfiguration.hasNameServer(resolver) {
+      logger.warning("network.no-name-server", metadata: ["id": "\(container.id)", "fix": "--dns"])
+    }
+    let nodeHosts = mode == .host ? HostFiles.nodeHosts() : nil
+    let files = HostFiles(hostname: hostname, address: nil, resolver: resolver, nodeHosts: nodeHosts)
+    try customized(files, for: container).write(to: directories.path(container.id))
+  }
+
+  func writeHosts(for container: TaskContainer, hostname: String, address: String?) throws {
+    let files = HostFiles(hostname: hostname, address: address, resolver: "")
+    try customized(files, for: container).writeHosts(to: directories.path(container.id))
+  }
+
+  /// Gives all containers the name servers that the node has now. Cheap when those are the same.
+  func renewNameServers() {
+    let (own, bridged, routed) = (HostFiles.nodeResolver(), resolverText(isInClusterNetwork: false), resolverText(isInClusterNetwork: true))
+    let addresses = network.addresses
+    for id in directories.names {
+      let hasNamespace = FileManager.default.fileExists(atPath: network.namespacePath(id))
+      // A namespace without an address has no network, or is just being connected.
+      guard let text = hasNamespace ? addresses[id].map({ network.configuration.subnet.contains($0) ? bridged : routed }) : own else { continue }
+      // A node that has none for a moment takes none away.
+      guard ResolverConfiguration.hasNameServer(text) else { continue }
+      do {
+        guard try HostFiles.renew(resolver: text, in: directories.path(id)) else { continue }
+        logger.info("container.new-name-servers", metadata: ["container": "\(id)"])
+      } catch {
+        // Tried again in a few seconds, and again.
+        logger.debug("container.old-name-servers", metadata: ["container": "\(id)", "error": "\(error)"])
+      }
+    }
+  }
+
+  private func customized(_ files: HostFiles, for container: TaskContainer) -> HostFiles {
+    files.with(container.task.spec.container.options, gateway: "\(network.configuration.subnet.gateway)")
+  }
+
+  /// A container's `/etc/resolv.conf`.
+  private func resolverText(isInClusterNetwork: Bool) -> String {
+    isInClusterNetwork
+      ? ResolverConfiguration.clusterText(host: HostFiles.nodeResolver()) : HostFiles.resolver(chosen: network.configuration.nameServers)
+  }
+}

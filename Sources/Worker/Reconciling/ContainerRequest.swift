@@ -1,0 +1,13 @@
+/// A container that is about to be created.
+package struct ContainerRequest: Sendable {
+  package var container: TaskContainer
+  /// What the reconcilers before this one have prepared.
+  package var inputs = ContainerInputs()
+  /// Reports what the task waits for. An empty text clears it.
+  package var progress: @Sendable (String) -> Void
+
+  package init(_ container: TaskContainer, progress: @escaping @Sendable (String) -> Void) {
+    self.container = container
+    self.progress = progress
+  }
+}

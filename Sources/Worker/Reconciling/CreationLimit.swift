@@ -1,0 +1,14 @@
+import Containerd
+
+/// Limits how many containers the reconcilers after it, and the runtime, work on at the same time.
+struct CreationLimit: NodeReconciler {
+  private let gate: Gate
+
+  init(_ limit: Int) { gate = Gate(limit: limit) }
+
+  func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
+    try await gate.enter()
+    defer { gate.leave() }
+    return try await create(request.inputs)
+  }
+}

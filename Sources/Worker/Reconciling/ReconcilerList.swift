@@ -1,0 +1,78 @@
+package import ClusterModel
+
+/// The reconcilers of a node. They set up in the order of the list, and tear down in reverse order.
+///
+/// An error ends a pass. So a reconciler never tears down what a later one may still use.
+package struct ReconcilerList: NodeReconciler {
+  private let elements: [any NodeReconciler]
+
+  package init(_ elements: [any NodeReconciler]) { self.elements = elements }
+
+  /// The list of a real node.
+  /// - Parameter parallelCreations: more than a few only compete for disk and processor.
+  package init(
+    secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, catalog: CatalogReconciler,
+    network: NetworkReconciler, parallelCreations: Int = 8
+  ) {
+    // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
+    self.init([secrets, images, volumes, catalog, CreationLimit(parallelCreations), network])
+  }
+
+  package func take(_ state: Assignment) async {
+    for element in elements { await element.take(state) }
+  }
+
+  package func run() async {
+    await withDiscardingTaskGroup { group in
+      for element in elements { group.addTask { await element.run() } }
+    }
+  }
+
+  package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
+    var broken: Set<String> = []
+    for element in elements { broken.formUnion(try await element.restore(running)) }
+    return broken
+  }
+
+  package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
+    try await prepare(request, by: elements[...], create: create)
+  }
+
+  private func prepare(
+    _ request: ContainerRequest, by rest: ArraySlice<any NodeReconciler>, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    guard let first = rest.first else { return try await create(request.inputs) }
+    return try await first.prepare(request) { inputs in
+      var next = request
+      next.inputs = inputs
+      return try await prepare(next, by: rest.dropFirst(), create: create)
+    }
+  }
+
+  package func transition(_ container: TaskContainer, to stage: ContainerStage) async throws {
+    let ordered: [any NodeReconciler] =
+      switch stage {
+      case .starting, .serving: elements
+      case .notServing, .stopping, .removing: elements.reversed()
+      }
+    for element in ordered { try await element.transition(container, to: stage) }
+  }
+
+  package func release(_ containerID: String) async throws {
+    for element in elements.reversed() { try await element.release(containerID) }
+  }
+
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
+    for element in elements.reversed() { try await element.sweep(wanted) }
+  }
+
+  package func describe(_ node: NodeDescription) async -> NodeDescription {
+    var node = node
+    for element in elements { node = await element.describe(node) }
+    return node
+  }
+
+  package func leave() async {
+    for element in elements.reversed() { await element.leave() }
+  }
+}

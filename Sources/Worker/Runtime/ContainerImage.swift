@@ -1,0 +1,17 @@
+package import Containerd
+
+/// The image of a container that is about to be created.
+package struct ContainerImage: Sendable {
+  /// Runs `body` with the node's path of a directory of the image, or with nil if the image has none there.
+  package typealias WithDirectory =
+    @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
+
+  package var prepared: PreparedImage
+  /// Usable only before the container is created.
+  package var withDirectory: WithDirectory
+
+  package init(_ prepared: PreparedImage, withDirectory: @escaping WithDirectory) {
+    self.prepared = prepared
+    self.withDirectory = withDirectory
+  }
+}
