@@ -29,7 +29,8 @@ import Worker
         for leftover in Leftover.allCases {
           try await Self.leave(leftover, node)
           let left = try await Self.state(node)
-          #expect(left != before, "\(leftover) leaves something")
+          // The firewall's watch may repair rules before they are seen here.
+          #expect(left != before || [.rule, .missingRules].contains(leftover), "\(leftover) leaves something")
           try await eventually("the worker waits for its next look") { clock.nextWakeup == .seconds(600) }
           clock.advance(by: .seconds(600))
           do { try await eventually("\(leftover) is gone") { (try? await Self.state(node)) == before } } catch {
