@@ -21,6 +21,10 @@ struct RandomModel {
   mutating func duration() -> Duration { pick([.zero, .nanoseconds(1), .milliseconds(-1500), .nanoseconds(Int64(int(0...Int(UInt32.max))) * 1000)]) }
   mutating func uint64() -> UInt64 { pick([0, 1, .max, UInt64.random(in: 0 ... .max, using: &generator)]) }
   mutating func count() -> Int { pick([0, 1, int(0...Int(UInt32.max))]) }
+  mutating func port() -> UInt16 { UInt16(int(0...65535)) }
+  mutating func bytes() -> [UInt8] { Array(text().utf8) }
+  mutating func list<T>(_ make: (inout Self) -> T) -> [T] { (0..<int(0...2)).map { _ in make(&self) } }
+  mutating func optional<T>(_ make: (inout Self) -> T) -> T? { bool() ? make(&self) : nil }
 
   /// Fields with numbers no message of ours has: 1000 (varint) and 1001 (bytes).
   mutating func unknown() -> UnknownFields {
@@ -46,6 +50,12 @@ extension RandomModel {
     }
     value.lastMemberID = uint64()
     value.featureLevel = pick([.base, .current])
+    value.removedKeys = texts()
+    value.founder = uint64()
+    value.formerManagers = list { .init(node: NodeID($0.text()), memberID: $0.uint64(), raftAddress: $0.text()) }
+    value.restoration = optional { .init(from: $0.time(), at: $0.time()) }
+    value.range = optional { $0.range() }
+    value.requestedRange = optional { $0.range() }
     value.unknown = unknown()
     return value
   }
@@ -53,6 +63,8 @@ extension RandomModel {
   mutating func node() -> ClusterNode {
     var description = NodeDescription(
       hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(), warrenVersion: text(), kernel: text())
+    description.featureLevel = pick([.base, .current])
+    description.underlay = optional { $0.underlay() }
     description.unknown = unknown()
     var value = ClusterNode(id: NodeID(text()), roles: pick([[], [.worker], [.manager], [.manager, .worker]]), description: description)
     value.meta = meta()
@@ -68,6 +80,12 @@ extension RandomModel {
     value.drainedByAdministrator = pick([false, true])
     value.memberID = uint64()
     value.raftAddress = text()
+    value.diskPressure = text()
+    value.authority = text()
+    value.leaving = bool()
+    value.forced = bool()
+    value.blocks = list { $0.subnet() }
+    value.relayLane = optional { $0.int(ClusterRange.laneNumbers) }
     value.unknown = unknown()
     return value
   }
@@ -82,11 +100,7 @@ extension RandomModel {
     value.workingDirectory = text()
     value.hostname = text()
     value.labels = labels()
-    value.mounts = (0..<int(0...2)).map { _ in
-      var mount = Mount(kind: pick([.bind, .tmpfs]), source: text(), target: text(), readOnly: bool(), tmpfsSizeBytes: uint64())
-      mount.unknown = unknown()
-      return mount
-    }
+    value.mounts = list { $0.mount() }
     value.readOnly = bool()
     value.capAdd = texts()
     value.capDrop = texts()
@@ -96,6 +110,47 @@ extension RandomModel {
     value.stopGrace = duration()
     value.ulimits = (0..<int(0...2)).map { _ in Ulimit(name: text(), soft: uint64(), hard: uint64()) }
     value.allowNewPrivileges = bool()
+    if bool() { value.options = containerOptions() }
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func containerOptions() -> ContainerOptions {
+    var value = ContainerOptions()
+    value.isPrivileged = bool()
+    value.sysctls = texts()
+    value.extraHosts = texts()
+    value.dns = texts()
+    value.dnsSearch = texts()
+    value.dnsOptions = texts()
+    value.groups = texts()
+    value.shmBytes = Int64(count())
+    value.hasTTY = bool()
+    value.keepsStdinOpen = bool()
+    value.sharesHostPID = bool()
+    value.sharesHostIPC = bool()
+    value.securityOptions = texts()
+    value.deviceCgroupRules = texts()
+    value.pullPolicy = pick(ContainerOptions.PullPolicy.allCases)
+    value.logMaxBytes = Int64(count())
+    value.logMaxFiles = count()
+    value.dockerAPIPaths = texts()
+    value.exposedPorts = texts()
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func healthCheck() -> HealthCheck {
+    let probes: [HealthCheck.Probe] = [
+      .exec(texts()), .http(port: port(), path: text()), .tcp(port: port()), .grpc(port: port(), service: text()),
+    ]
+    var value = HealthCheck(pick(probes))
+    value.interval = duration()
+    value.timeout = duration()
+    // Zero on the wire means the default, and validation refuses it in the model.
+    value.retries = int(1...1000)
+    value.startPeriod = duration()
+    value.startInterval = duration()
     value.unknown = unknown()
     return value
   }
@@ -111,14 +166,18 @@ extension RandomModel {
     value.restart.unknown = unknown()
     value.placement.constraints = texts()
     value.placement.maxPerNode = count()
+    value.placement.spread = texts()
     value.placement.unknown = unknown()
-    value.network = pick([.bridge, .host])
-    value.ports = (0..<int(0...2)).map { _ in
-      var port = PublishedPort(
-        hostIP: text(), hostPort: UInt16(int(0...65535)), containerPort: UInt16(int(0...65535)), transport: pick([.tcp, .udp]))
-      port.unknown = unknown()
-      return port
-    }
+    value.network = pick([.bridge, .host, .none])
+    value.networks = list { $0.attachment() }
+    value.networkAliases = texts()
+    value.networkOf = text()
+    value.isRoundRobin = bool()
+    value.ports = list { $0.publishedPort() }
+    value.readiness = optional { $0.healthCheck() }
+    value.liveness = optional { $0.healthCheck() }
+    value.ignoresImageHealth = bool()
+    value.pin = bool()
     value.pidsLimit = count()
     value.unknown = unknown()
     return value
@@ -130,12 +189,16 @@ extension RandomModel {
     spec.update = updatePolicy()
     spec.rollback = updatePolicy()
     spec.startsAfter = texts()
+    spec.startsAfterCompletion = texts()
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()
     value.revision = uint64()
     value.deleting = bool()
     value.waitsToStart = bool()
+    for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
+    for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
+    value.virtualIP = optional { $0.address() }
     value.revisions = (0..<int(0...2)).map { _ in
       var revision = ServiceRevision(number: uint64(), task: taskSpec(), madeAt: time())
       revision.unknown = unknown()
@@ -185,6 +248,19 @@ extension RandomModel {
     value.lastExit?.lastLines = texts()
     value.isStandby = bool()
     value.nextAttemptAt = bool() ? nil : time()
+    value.health = optional { $0.health() }
+    value.imageCheck = optional { $0.healthCheck() }
+    value.imageDigest = text()
+    value.hasMountedVolumes = bool()
+    value.anonymousVolumes = texts()
+    value.exposedPorts = texts()
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func health() -> TaskHealth {
+    var value = TaskHealth(state: pick([.starting, .healthy, .unhealthy]), isReady: bool(), output: text())
+    value.lastLines = texts()
     value.unknown = unknown()
     return value
   }
@@ -200,6 +276,15 @@ extension RandomModel {
     value.isStandby = bool()
     value.retiredAt = pick([nil, time()])
     value.supersededBy = uint64()
+    value.runningSince = optional { $0.time() }
+    value.imageDigest = text()
+    value.rollbackImage = text()
+    value.startsAfter = texts()
+    value.address = optional { $0.address() }
+    value.volumes = list { $0.volumeBinding() }
+    value.volumeNote = text()
+    value.expandedHostname = text()
+    value.lingers = bool()
     value.unknown = unknown()
     return value
   }
@@ -244,19 +329,9 @@ extension RandomModel {
     }
   }
 
-  mutating func volume() -> ClusterVolume {
-    var value = ClusterVolume(id: Identifier(text()), name: text(), driver: text())
-    (value.options, value.nodeID, value.dataID, value.hasData) = (VolumeOptions(["o": text()]), "n1", text(), true)
-    value.owner = .init(serviceID: "s", serviceName: text(), slot: 2, target: text())
-    value.transfer = .init(action: text(), dataID: text(), term: 7)
-    value.meta = meta()
-    value.labels = labels()
-    value.unknown = unknown()
-    return value
-  }
-
   mutating func request() -> RequestRecord {
     var value = RequestRecord(id: Identifier(text()), method: text(), objectID: text())
+    value.previousReplicas = optional { $0.count() }
     value.meta = meta()
     value.unknown = unknown()
     return value

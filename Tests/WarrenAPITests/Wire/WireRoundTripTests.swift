@@ -4,41 +4,76 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-/// What is written and read again is what it was, through the bytes, for random values of every stored object.
+/// Random values of every model survive encoding and decoding, and between them they use every field of the protos.
 struct WireRoundTripTests {
-  private func check<Model: Equatable, Wire: SwiftProtobuf.Message>(
-    _ make: (inout RandomModel) -> Model, wire: (Model) -> Wire, model: (Wire) throws -> Model
-  ) throws {
-    for seed: UInt64 in 1...200 {
-      var random = RandomModel(seed: seed)
-      let value = make(&random)
-      let bytes: [UInt8] = try wire(value).serializedBytes()
-      #expect(try model(Wire(serializedBytes: bytes)) == value, "seed \(seed)")
+  /// A new stored kind needs a row here, and a new field a line in its generator in `RandomModel`.
+  static let kinds: [WireKind] = [
+    WireKind({ $0.cluster() }, wire: { $0.wire }, model: { try Cluster(wire: $0) }),
+    WireKind({ $0.node() }, wire: { $0.wire }, model: { try ClusterNode(wire: $0) }),
+    WireKind({ $0.service() }, wire: { $0.wire }, model: { try ClusterService(wire: $0) }),
+    WireKind({ $0.task() }, wire: { $0.wire }, model: { try ClusterTask(wire: $0) }),
+    WireKind({ $0.token() }, wire: { $0.wire }, model: { try JoinToken(wire: $0) }),
+    WireKind({ $0.secret() }, wire: { $0.wire }, model: { try ClusterSecret(wire: $0) }),
+    WireKind({ $0.secretValue() }, wire: { $0.wire }, model: { SecretValue(wire: $0) }),
+    WireKind({ $0.volume() }, wire: { $0.wire }, model: { try ClusterVolume(wire: $0) }),
+    WireKind({ $0.network() }, wire: { $0.wire }, model: { ClusterNetwork(wire: $0) }),
+    WireKind({ $0.request() }, wire: { $0.wire }, model: { try RequestRecord(wire: $0) }),
+
+    WireKind({ $0.nodeSecret() }, wire: { $0.wire }, model: { try NodeSecret(wire: $0) }),
+    WireKind({ $0.networkRecord() }, wire: { $0.wire }, model: { NetworkRecord(wire: $0) }),
+    WireKind({ $0.catalogRecord() }, wire: { $0.wire }, model: { CatalogRecord(wire: $0) }),
+    WireKind({ $0.statusUpdate() }, wire: { $0.wire }, model: { try TaskStatusUpdate(wire: $0) }),
+    WireKind({ $0.managerAddress() }, wire: { $0.wire }, model: { ManagerAddress(wire: $0) }),
+    WireKind({ $0.registryLogin() }, wire: { $0.wire }, model: { RegistryLogin(wire: $0) }),
+
+    WireKind({ $0.logQuery() }, wire: { $0.wire(of: "t") }, model: { LogQuery(wire: $0) }),
+    WireKind({ $0.logLine() }, wire: { $0.wire }, model: { try LogLine(wire: $0) }),
+    WireKind({ $0.execCommand() }, wire: { $0.wire(in: "t") }, model: { ExecCommand(wire: $0) }),
+    WireKind({ $0.pullProgress() }, wire: { $0.wire(on: "n") }, model: { PullProgress(wire: $0) }),
+    WireKind({ $0.peerStatus() }, wire: { $0.wire(on: "n") }, model: { try MeshPeerStatus(wire: $0) }),
+    WireKind({ $0.usage() }, wire: { $0.wire(on: "n") }, model: { ResourceUsage(wire: $0) }),
+  ]
+
+  /// The fields that no model holds.
+  private static let exempt: Set = [
+    // Only responses of the API, or the CLI, fill these in.
+    "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
+    "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
+    "Usage.name", "Usage.cpu_percent", "Usage.tasks",
+    // These name the task or the node that a value is for.
+    "LogOperation.task", "ExecStart.task", "ExecStart.service", "Image.node_id", "Peer.node_id", "Usage.node_id",
+    "LogEntry.task_id", "LogEntry.service_name", "LogEntry.slot", "LogEntry.node_id",
+    // Never set: values are in SecretValue.
+    "Secret.sealed_data",
+  ]
+
+  @Test(arguments: kinds) func everyFieldSurvives(_ kind: WireKind) throws {
+    var coverage = FieldCoverage(try ProtoSchema())
+    for seed: UInt64 in 1...200 { try coverage.record(try kind.roundTrip(seed)) }
+    let untested = coverage.untestedFields(of: kind.message, except: Self.exempt)
+    #expect(untested.isEmpty, "these fields are never set or never vary; add them to RandomModel and the wire mapping")
+  }
+
+  @Test(arguments: ["StoreSnapshot", "AssignmentPart"]) func everyKindIsTested(in message: String) throws {
+    let schema = try ProtoSchema()
+    let members = try #require(schema.messages[message]).map(\.type).filter { schema.messages[$0] != nil }
+    #expect(!members.isEmpty)
+    #expect(Set(members).subtracting(Self.kinds.map(\.message)).isEmpty, "add a row to `kinds`")
+  }
+
+  @Test func coverageReportsUnsetAndConstantFields() throws {
+    var coverage = FieldCoverage(try ProtoSchema())
+    for id in ["a", "b"] {
+      var network = Warren_V1_Network()
+      network.id = id
+      network.name = "constant"
+      network.labels = [id: ""]
+      network.meta.createdAt = Timestamp(seconds: Int64(id == "a" ? 1 : 2)).wire
+      try coverage.record(network)
     }
-  }
-
-  @Test func cluster() throws { try check({ $0.cluster() }, wire: \.wire, model: Cluster.init(wire:)) }
-  @Test func node() throws { try check({ $0.node() }, wire: \.wire, model: ClusterNode.init(wire:)) }
-  @Test func service() throws { try check({ $0.service() }, wire: \.wire, model: ClusterService.init(wire:)) }
-  @Test func task() throws { try check({ $0.task() }, wire: \.wire, model: ClusterTask.init(wire:)) }
-  @Test func token() throws { try check({ $0.token() }, wire: \.wire, model: JoinToken.init(wire:)) }
-  @Test func secret() throws { try check({ $0.secret() }, wire: \.wire, model: ClusterSecret.init(wire:)) }
-  @Test func secretValue() throws { try check({ $0.secretValue() }, wire: \.wire, model: SecretValue.init(wire:)) }
-  @Test func volume() throws { try check({ $0.volume() }, wire: \.wire, model: ClusterVolume.init(wire:)) }
-  @Test func request() throws { try check({ $0.request() }, wire: \.wire, model: RequestRecord.init(wire:)) }
-  @Test func statusUpdate() throws {
-    try check({ TaskStatusUpdate(taskID: TaskID($0.text()), status: $0.status()) }, wire: \.wire, model: TaskStatusUpdate.init(wire:))
-  }
-
-  @Test func managerAddress() throws {
-    try check(
-      { ManagerAddress(node: NodeID($0.text()), address: $0.text(), weight: $0.count()) }, wire: \.wire, model: ManagerAddress.init(wire:))
-  }
-
-  @Test func logQuery() throws {
-    try check(
-      { LogQuery(follow: $0.bool(), tail: $0.pick([nil, 0, 9]), since: $0.pick([nil, $0.time()])) }, wire: { $0.wire(of: "t") },
-      model: LogQuery.init(wire:))
+    #expect(
+      coverage.untestedFields(of: "Network", except: Self.exempt)
+        == ["Meta.updated_at", "Meta.version", "Network.bindings", "Network.internal", "Network.name"])
   }
 
   @Test func durationsThatCannotBeEndWhereProtobufsDo() {
@@ -54,6 +89,8 @@ struct WireRoundTripTests {
       let tasks = (0..<random.int(0...20)).map { _ in random.task() }
       var assignment: Assignment = random.bool() ? .complete(tasks) : .change(updated: tasks, removed: random.texts().map { TaskID($0) })
       assignment.secrets = Changes(updated: (0..<random.int(0...3)).map { _ in random.nodeSecret() }, removed: random.texts().map { .init($0) })
+      assignment.network = Changes(updated: random.list { $0.networkRecord() }, removed: random.texts())
+      assignment.catalog = Changes(updated: random.list { $0.catalogRecord() }, removed: random.texts())
       let limit = random.pick([1, 200, 2000, 1 << 20])
       let parts = try assignment.wire(partBytes: limit)
       #expect(parts.count <= 1 || limit < 1 << 20)
@@ -113,5 +150,8 @@ struct WireRoundTripTests {
     same([Rollout.Kind.update, .rollback], Warren_V1_RolloutKind.self)
     same([Rollout.State.running, .paused, .completed, .staged, .promoted], Warren_V1_RolloutState.self)
     same([LogLine.Stream.stdout, .stderr], Warren_V1_LogStream.self)
+    same([TaskHealth.State.starting, .healthy, .unhealthy], Warren_V1_HealthState.self)
+    same(MeshPeerStatus.Path.allCases, Warren_V1_PeerPath.self)
+    same([TaskEndpoint.State.notReady, .serving, .stopping, .onBridge], Warren_V1_TaskEndpoint.State.self)
   }
 }

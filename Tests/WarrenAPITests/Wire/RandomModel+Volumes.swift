@@ -1,0 +1,45 @@
+import ClusterModel
+
+extension RandomModel {
+  mutating func mount() -> Mount {
+    var value = Mount(kind: pick([.bind, .tmpfs, .volume]), source: text(), target: text())
+    value.readOnly = bool()
+    value.tmpfsSizeBytes = uint64()
+    value.noCopy = bool()
+    value.createsSource = bool()
+    value.propagation = text()
+    value.subpath = text()
+    value.tmpfsOptions = texts()
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func volume() -> ClusterVolume {
+    var value = ClusterVolume(id: Identifier(text()), name: text(), driver: text())
+    value.meta = meta()
+    value.labels = labels()
+    value.options = VolumeOptions(labels())
+    value.nodeID = pick([nil, "n1"])
+    value.dataID = text()
+    value.hasData = bool()
+    value.owner = optional { $0.volumeOwner() }
+    value.transfer = optional { .init(action: $0.text(), dataID: $0.text(), term: $0.uint64()) }
+    value.bindings = uint64()
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func volumeOwner() -> ClusterVolume.Owner {
+    var value = ClusterVolume.Owner(serviceID: ServiceID(text()), serviceName: text(), slot: count(), target: text())
+    value.isSuperseded = bool()
+    value.isRenewed = bool()
+    return value
+  }
+
+  mutating func volumeBinding() -> VolumeBinding {
+    var value = VolumeBinding(volume(), at: text(), pins: bool())
+    value.isNew = bool()
+    value.isAnonymous = bool()
+    return value
+  }
+}
