@@ -258,6 +258,7 @@ let package = Package(
       path: "Benchmarks",
       exclude: [
         "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh", "steady.sh", "volumes.sh",
+        "compose.py",
       ],
       swiftSettings: settings),
     testProgram(

@@ -62,8 +62,9 @@ struct ComposeFile {
       }
     }
     if services.isEmpty { throw root.error("every service has a profile, and none is selected; select one with --profile") }
+    let siblings = ComposeSiblings(services, allKeys: Set(all.map(\.key)))
     for service in services {
-      var declared = try service.declared(among: services, known: Set(all.map(\.key)), project: project)
+      var declared = try service.declared(among: siblings, project: project)
       declared.spec.labels.merge(reading.set.labels) { $1 }
       // A worker knows its tasks, not their services, and labels their metrics with the stack.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }

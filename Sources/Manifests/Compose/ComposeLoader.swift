@@ -1,15 +1,24 @@
 /// Resolves `include` and `extends`, and merges files.
 final class ComposeLoader {
+  /// The services of one file, which `extends` can name.
+  private struct Services {
+    let file: String
+    let entries: [String: DocumentValue.Entry]
+    var scope: ComposeScope?
+  }
+
   private let reading: ComposeReading
   /// The files and services that are being resolved, to find a cycle.
   private var open: [String] = []
   private var fileCount = 0
+  /// By path, so that a file is parsed once however many services extend it.
+  private var extendedFiles: [String: Services] = [:]
 
   init(_ reading: ComposeReading) { self.reading = reading }
 
   /// - Returns: nil for no documents.
   func load(_ documents: [DocumentValue], in scope: ComposeScope) throws -> DocumentValue? {
-    var merged: DocumentValue?
+    var parts: [DocumentValue] = []
     for var document in documents {
       document.scope = scope
       guard document.isMapping else { throw document.error("this is no Compose file; it must be a mapping with the key services") }
@@ -17,9 +26,9 @@ final class ComposeLoader {
       let entries = try document.entries(keepingResets: true).filter { $0.key != "include" }.map { entry in
         entry.key == "services" && entry.value.isMapping ? entry.with(try extendedServices(entry.value)) : entry
       }
-      for part in included + [document.replaced(by: .entries(entries))] { merged = try merged.map { try ComposeMerge.merge($0, part) } ?? part }
+      parts += included + [document.replaced(by: .entries(entries))]
     }
-    return merged
+    return try parts.first.map { try ComposeMerge.merge($0, parts.dropFirst()) }
   }
 
   /// https://github.com/compose-spec/compose-spec/blob/main/14-include.md
@@ -38,29 +47,39 @@ final class ComposeLoader {
   }
 
   private func extendedServices(_ services: DocumentValue) throws -> DocumentValue {
-    services.replaced(by: .entries(try services.entries(keepingResets: true).map { $0.with(try extended($0, among: services)) }))
+    let siblings = Services(file: services.file, entries: try services.entriesByKey(), scope: services.scope)
+    let entries = try services.entries(keepingResets: true).map { $0.with(try extended($0, among: siblings)) }
+    return services.replaced(by: .entries(entries))
   }
 
   /// https://github.com/compose-spec/compose-spec/blob/main/05-services.md#extends
-  private func extended(_ service: DocumentValue.Entry, among siblings: DocumentValue) throws -> DocumentValue {
+  private func extended(_ service: DocumentValue.Entry, among siblings: Services) throws -> DocumentValue {
     guard service.value.isMapping, let reference = try service.value.field("extends") else { return service.value }
     guard let name = try (reference.isMapping ? reference.field("service") : reference)?.text() else {
       throw reference.error("'\(reference.name)' names no service; give one with service: NAME")
     }
-    var services: DocumentValue? = siblings
-    if reference.isMapping, let file = try reference.field("file") {
-      var document = try documents(namedBy: file).first
-      document?.scope = file.scope
-      document?.scope?.directory = ApplyFiles.directory(of: try file.path())
-      services = try document?.field("services")
-    }
-    guard let services, let base = try services.entries().first(where: { $0.key == name }) else {
+    let file = reference.isMapping ? try reference.field("file") : nil
+    let services = try file.map { try self.services(namedBy: $0) } ?? siblings
+    guard let found = services.entries[name] else {
       throw reference.error("service \(service.key) extends '\(name)', which is not in that file; check the name")
     }
+    var base = found.value
+    base.scope = services.scope
     let own = service.value.replaced(by: .entries(try service.value.entries(keepingResets: true).filter { $0.key != "extends" }))
     return try resolving("service \(name) of \(reading.reader.absolute(services.file))", at: reference) {
-      try ComposeMerge.merge(try extended(base, among: services), own, at: ["services", service.key])
+      try ComposeMerge.merge(try extended(found.with(base), among: services), [own], at: ["services", service.key])
     }
+  }
+
+  private func services(namedBy file: DocumentValue) throws -> Services {
+    let path = try file.path()
+    var services =
+      try extendedFiles[path]
+      ?? Services(file: path, entries: documents(namedBy: file).first?.field("services")?.entriesByKey() ?? [:])
+    extendedFiles[path] = services
+    services.scope = file.scope
+    services.scope?.directory = ApplyFiles.directory(of: path)
+    return services
   }
 
   private func resolving<Result>(_ what: String, at value: DocumentValue, _ body: () throws -> Result) throws -> Result {

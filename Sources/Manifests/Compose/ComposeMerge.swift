@@ -6,26 +6,41 @@ enum ComposeMerge {
   private static let pairs: Set = ["environment", "labels", "annotations", "sysctls", "deploy.labels", "build.args", "build.labels"]
   private static let listsOrOne: Set = ["env_file", "label_file", "dns", "dns_search", "dns_opt", "tmpfs"]
 
-  /// - Parameter path: the keys that lead to both values.
-  static func merge(_ base: DocumentValue, _ over: DocumentValue, at path: [String] = []) throws -> DocumentValue {
+  /// Merges all values in one pass: merging them two at a time would copy the growing result for each.
+  /// - Parameters:
+  ///   - overrides: each takes precedence over those before it.
+  ///   - path: the keys that lead to the values.
+  static func merge(
+    _ base: DocumentValue, _ overrides: some Sequence<DocumentValue>, at path: [String] = []
+  ) throws -> DocumentValue {
     // Below a service, a network or a volume.
     let key = path.dropFirst(2).joined(separator: ".")
-    if ["!reset", "!override"].contains(over.tag) || base.tag == "!reset" || base.isNull || replaced.contains(key) { return over }
-    if over.isNull { return pairs.contains(path.dropFirst(2).dropLast().joined(separator: ".")) ? over : base }
-    let (base, over) = (try longForm(of: base, key), try longForm(of: over, key))
-    if base.isList, over.isList { return over.replaced(by: .items(try base.list() + over.list())) }
-    guard base.isMapping, over.isMapping else { return over }
-    var entries = try base.entries(keepingResets: true)
-    var positions = Dictionary(zip(entries.map(\.key), entries.indices)) { $1 }
-    for entry in try over.entries(keepingResets: true) {
-      guard let index = positions[entry.key] else {
-        positions[entry.key] = entries.count
-        entries.append(entry)
-        continue
+    // The values under the top one that still count. If there are any, all are lists or all are mappings.
+    var lower: [DocumentValue] = []
+    var top = base
+    for over in overrides {
+      let replaces =
+        ["!reset", "!override"].contains(over.tag) || top.tag == "!reset" || top.isNull || replaced.contains(key)
+        || over.isNull && pairs.contains(path.dropFirst(2).dropLast().joined(separator: "."))
+      if replaces {
+        lower = []
+        top = over
+      } else if !over.isNull {
+        let under = try longForm(of: top, key)
+        top = try longForm(of: over, key)
+        if under.isList && top.isList || under.isMapping && top.isMapping { lower.append(under) } else { lower = [] }
       }
-      entries[index] = .init(key: entry.key, keyPlace: entry.keyPlace, value: try merge(entries[index].value, entry.value, at: path + [entry.key]))
     }
-    return over.replaced(by: .entries(entries))
+    if lower.isEmpty { return top }
+    let layers = lower + [top]
+    if top.isList { return top.replaced(by: .items(try layers.flatMap { try $0.list() })) }
+    let entries = try layers.flatMap { try $0.entries(keepingResets: true) }
+    let byKey = Dictionary(grouping: entries, by: \.key)
+    let merged = try entries.keepingLast(by: \.key).map { entry in
+      let values = byKey[entry.key, default: []].map(\.value)
+      return values.count == 1 ? entry : entry.with(try merge(values[0], values.dropFirst(), at: path + [entry.key]))
+    }
+    return top.replaced(by: .entries(merged))
   }
 
   /// The one form of a key that has several.

@@ -6,6 +6,8 @@ final class ComposeResources {
   private let root: DocumentValue
   /// The cluster's names of those that have been read.
   private var names: [ExternalObject.Kind: [String: String]] = [:]
+  /// The top-level sections that have been read, by key.
+  private var sections: [ExternalObject.Kind: [String: DocumentValue.Entry]] = [:]
 
   init(_ root: DocumentValue, _ reading: ComposeReading) { (self.root, self.reading) = (root, reading) }
 
@@ -15,7 +17,7 @@ final class ComposeResources {
   /// The cluster's name of what a service refers to. The first use declares it.
   func name(of kind: ExternalObject.Kind, _ key: String, at place: Place) throws -> String {
     if let name = names[kind]?[key] { return name }
-    let entry = try root.field("\(kind)s")?.entries().first { $0.key == key }
+    let entry = try section(of: kind)[key]
     guard entry != nil || kind == .network && key == "default" else {
       throw DocumentError(place, "the \(kind) '\(key)' is not declared; add it under the top-level \(kind)s")
     }
@@ -42,6 +44,13 @@ final class ComposeResources {
       }
     } catch let error as WarrenError { throw DocumentError(declaration.place, error.message) }
     return name
+  }
+
+  private func section(of kind: ExternalObject.Kind) throws -> [String: DocumentValue.Entry] {
+    if let section = sections[kind] { return section }
+    let section = try root.field("\(kind)s")?.entriesByKey() ?? [:]
+    sections[kind] = section
+    return section
   }
 
   private struct Declaration {

@@ -59,7 +59,9 @@ extension ComposeService {
         case "memory": resources.memoryBytes = try field.value.text(ByteSize.parse)
         case "pids" where kind.key == "limits": spec.task.pidsLimit = try field.value.text(NumberText.pidsLimit)
         case "devices", "generic_resources": reading.leaveOut(field, Self.gpuHint)
-        default: throw DocumentError.unknown(field, ["cpus", "memory", "pids", "devices", "generic_resources"])
+        default:
+          let keys = ["cpus", "memory", "devices", "generic_resources"]
+          throw DocumentError.unknown(field, kind.key == "limits" ? keys + ["pids"] : keys)
         }
       }
       if kind.key == "limits" { spec.task.limits = resources } else { spec.task.reservations = resources }
@@ -86,8 +88,9 @@ extension ComposeService {
             reading.note(item, "has no effect without node.labels.NAME, as in Swarm: tasks are spread over the nodes anyway")
             continue
           }
-          if !spec.task.placement.spread.contains(label) { spec.task.placement.spread.append(label) }
+          spec.task.placement.spread.append(label)
         }
+        spec.task.placement.spread = spec.task.placement.spread.keepingLast { $0 }
       default: throw DocumentError.unknown(field, ["constraints", "max_replicas_per_node", "preferences"])
       }
     }

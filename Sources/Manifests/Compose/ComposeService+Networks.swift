@@ -50,12 +50,12 @@ extension ComposeService {
   }
 
   /// The names by which its siblings reach it, besides its own.
-  func aliases(among siblings: [ComposeService]) -> [String] {
+  func aliases(among siblings: ComposeSiblings) -> [String] {
     guard spec.task.network == .bridge else { return [] }
     // Outside a stack all services share one network, in which a host name such as localhost must not take another's place.
-    let hostname = reading.set.stack == nil || siblings.contains { $0.key == spec.task.container.hostname } ? "" : spec.task.container.hostname
-    let linked = siblings.flatMap(\.links).filter { $0.service == key }.map(\.alias)
-    let names = [key, containerName, hostname] + linked.sorted()
+    let hostname = spec.task.container.hostname
+    let hostnames = reading.set.stack != nil && siblings.namesByKey[hostname] == nil ? [hostname] : []
+    let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()
     return names.filter { $0.lowercased() != spec.name.lowercased() && (try? TaskSpec.validate(alias: $0)) != nil }.keepingLast { $0.lowercased() }
   }
 }

@@ -104,7 +104,8 @@ extension ComposeService {
     switch text.keyAndValue {
     case ("no-new-privileges", let flag): spec.task.container.allowNewPrivileges = try !flag.isEmpty && !value.replaced(by: .text(flag)).flag()
     case ("label", _): reading.note(value, "has no effect with label: containers get no SELinux label")
-    case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _): options.securityOptions.append(text)
+    case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _):
+      spec.task.container.options.securityOptions.append(text)
     default: try reading.leaveOut(value, "use the default seccomp profile, or seccomp=unconfined")
     }
   }

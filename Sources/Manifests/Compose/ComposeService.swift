@@ -81,8 +81,7 @@ struct ComposeService {
     }
   }
 
-  /// - Parameter known: the keys of all services, also of those that a profile switches off.
-  func declared(among siblings: [ComposeService], known: Set<String>, project: ComposeProject) throws -> DeclaredService {
+  func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
     var (spec, build) = (spec, build)
     build?.repository = "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
     if spec.task.container.image.isEmpty {
@@ -98,17 +97,19 @@ struct ComposeService {
     let volumes = volumes.keepingLast { $0.mount.target }
     spec.task.container.mounts = volumes.map(\.mount)
     if let networkOwner {
-      guard let owner = siblings.first(where: { $0.key == networkOwner.name }) ?? siblings.first(where: { $0.containerName == networkOwner.name })
+      guard let owner = siblings.namesByKey[networkOwner.name] ?? siblings.namesByContainerName[networkOwner.name]
       else { throw DocumentError(networkOwner.place, "'\(networkOwner.name)' is no service of this file; use network_mode: service:NAME") }
-      spec.task.networkOf = owner.spec.name
+      spec.task.networkOf = owner
     }
-    if isJob || siblings.flatMap(\.dependencies).contains(where: { $0.name == key && $0.hasToComplete }) {
+    if isJob || siblings.awaitedJobs.contains(key) {
       // It could never complete if it were restarted after a success.
       if spec.task.restart.condition == .any { spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none }
     }
     for dependency in dependencies {
-      if dependency.isRequired, !siblings.contains(where: { $0.key == dependency.name }) {
-        let reason = known.contains(dependency.name) ? "whose profile is not selected; select it with --profile" : "which is not in this file; add it"
+      if dependency.isRequired, siblings.namesByKey[dependency.name] == nil {
+        let reason =
+          siblings.allKeys.contains(dependency.name)
+          ? "whose profile is not selected; select it with --profile" : "which is not in this file; add it"
         throw DocumentError(dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
       }
       spec.startsAfter.append(resources.scoped(dependency.name))

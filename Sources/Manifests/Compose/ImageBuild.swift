@@ -31,7 +31,13 @@ package struct ImageBuild: Sendable {
       case "context", "cache_from", "cache_to", "tags", "platforms", "isolation", "provenance", "sbom": break
       case "additional_contexts", "secrets", "ssh", "extra_hosts", "entitlements", "privileged", "ulimits":
         reading.leaveOut(field, "build the image yourself, load it with 'warren image load', and name it with image")
-      default: throw DocumentError.unknown(field, ["context", "dockerfile", "dockerfile_inline", "args", "labels", "target", "network", "no_cache"])
+      default:
+        throw DocumentError.unknown(
+          field,
+          [
+            "context", "dockerfile", "dockerfile_inline", "args", "labels", "target", "network", "shm_size", "no_cache",
+            "pull",
+          ])
       }
     }
   }

@@ -5,6 +5,10 @@ enum ShellWords {
     var word: String?
     var quote: Character?
     var rest = line[...]
+    func append(_ character: Character) {
+      if word == nil { word = "" }
+      word?.append(character)
+    }
     while let character = rest.popFirst() {
       switch (quote, character) {
       case (nil, "'"), (nil, "\""):
@@ -13,18 +17,18 @@ enum ShellWords {
       case (let open?, character) where open == character: quote = nil
       case (nil, "\\"):
         guard let next = rest.popFirst() else { throw ValueError("'\(line)' ends with a backslash; write a list of words instead") }
-        word = (word ?? "") + String(next)
+        append(next)
       case ("\"", "\\"):
         if let next = rest.first, "\"\\$`".contains(next) {
           rest.removeFirst()
-          word = (word ?? "") + String(next)
+          append(next)
         } else {
-          word = (word ?? "") + "\\"
+          append("\\")
         }
       case (nil, _) where character.isWhitespace:
         if let finished = word { words.append(finished) }
         word = nil
-      default: word = (word ?? "") + String(character)
+      default: append(character)
       }
     }
     if let quote { throw ValueError("'\(line)' has no second \(quote); write a list of words instead") }

@@ -34,10 +34,12 @@ package struct DocumentSet {
       } catch { throw DocumentError(service.place, "service \(name): \(error.message)") }
     }
     let names = Dictionary(services.map { ($0.spec.name.lowercased(), $0.spec.startsAfter) }) { first, _ in first }
-    for service in services {
-      do throws(WarrenError) {
-        try StartOrder.refuseCycle(from: service.spec.name) { names[$0.lowercased()] ?? [] }
-      } catch { throw DocumentError(service.place, error.message) }
-    }
+    let keys = services.map { $0.spec.name.lowercased() }
+    guard let name = DependencyCycle.member(among: keys, edges: names.mapValues { $0.map { $0.lowercased() } }),
+      let service = services.first(where: { $0.spec.name.lowercased() == name })
+    else { return }
+    do throws(WarrenError) {
+      try StartOrder.refuseCycle(from: service.spec.name) { names[$0.lowercased()] ?? [] }
+    } catch { throw DocumentError(service.place, error.message) }
   }
 }

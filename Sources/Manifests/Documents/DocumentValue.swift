@@ -118,6 +118,10 @@ struct DocumentValue {
     return try entries(&budget).filter { keepingResets || $0.value.tag != "!reset" }
   }
 
+  func entriesByKey() throws -> [String: Entry] {
+    Dictionary(try entries().map { ($0.key, $0) }) { first, _ in first }
+  }
+
   /// The entries that say something, without Compose's `x-` extensions. Null has none.
   func fields() throws -> [Entry] { isNull ? [] : try entries().filter { !$0.key.hasPrefix("x-") && !$0.value.isNull } }
 

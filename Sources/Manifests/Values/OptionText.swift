@@ -29,5 +29,9 @@ enum SpreadText {
 
 /// `seccomp:unconfined` is the older spelling of `seccomp=unconfined`.
 enum SecurityOptionText {
-  static func canonical(_ text: String) -> String { text.replacing(/\s*[:=]\s*/, with: "=", maxReplacements: 1) }
+  static func canonical(_ text: String) -> String {
+    guard let separator = text.firstIndex(where: { $0 == ":" || $0 == "=" }) else { return text }
+    let key = text[..<separator].reversed().drop(while: \.isWhitespace).reversed()
+    return "\(String(key))=\(text[separator...].dropFirst().drop(while: \.isWhitespace))"
+  }
 }

@@ -1,0 +1,24 @@
+/// What the services of a Compose file say about one another, indexed so that no service has to search the others.
+struct ComposeSiblings {
+  /// The cluster's name of each enabled service, by its key.
+  private(set) var namesByKey: [String: String] = [:]
+  private(set) var namesByContainerName: [String: String] = [:]
+  /// The aliases that `links` give to each key.
+  private(set) var linkAliases: [String: [String]] = [:]
+  /// The keys that a service waits for with `service_completed_successfully`.
+  private(set) var awaitedJobs: Set<String> = []
+  /// Includes the services whose profiles are not selected.
+  let allKeys: Set<String>
+
+  init(_ enabled: [ComposeService], allKeys: Set<String>) {
+    self.allKeys = allKeys
+    for service in enabled {
+      namesByKey[service.key] = service.spec.name
+      if !service.containerName.isEmpty, namesByContainerName[service.containerName] == nil {
+        namesByContainerName[service.containerName] = service.spec.name
+      }
+      for link in service.links { linkAliases[link.service, default: []].append(link.alias) }
+      awaitedJobs.formUnion(service.dependencies.filter(\.hasToComplete).map(\.name))
+    }
+  }
+}
