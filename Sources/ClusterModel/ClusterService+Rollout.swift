@@ -27,9 +27,26 @@ extension ClusterService {
     } else if force || template != spec.task {
       let digest = force || template.container.image != spec.task.container.image ? nil : imageDigests[revision]
       let known = force ? nil : revisions.first { $0.task == template && imageDigests[$0.number] == digest }?.number
+      // A new revision needs the same migrations as the one that it is made from.
+      let origin = template == spec.task ? revision : revisions.last { $0.task == template }?.number ?? revision
+      let inherited = known == nil ? awaitedJobs.filter { $0.revision == origin } : []
       change(to: known ?? nextRevision, template, .update, at: time)
       imageDigests[revision] = digest
+      for awaited in inherited {
+        awaitedJobs.append(AwaitedJob(revision: revision, job: awaited.job, jobRevision: awaited.jobRevision))
+      }
     }
+  }
+
+  /// Returns to an earlier template, as the revision that had it last, with that revision's image digest. If that
+  /// revision is no longer kept, the template gets a new number.
+  package mutating func rollBack(toTemplate template: TaskSpec, because reason: String, at time: Timestamp) {
+    if waitsToStart || template == spec.task {
+      spec.task = template
+      return
+    }
+    change(to: revisions.last { $0.task == template }?.number ?? nextRevision, template, .rollback, at: time)
+    rollout?.message = reason
   }
 
   /// - Parameter number: nil for the revision before this one.
@@ -92,8 +109,11 @@ extension ClusterService {
 
   private mutating func change(to number: UInt64, _ template: TaskSpec, _ kind: Rollout.Kind, at time: Timestamp) {
     // One that is not at its end was never all of the service: there is no use in going back to it. Where a rollback leads to was.
-    let from =
-      rollout.map { $0.isOver || $0.state == .promoted || $0.kind == .rollback || $0.from == number ? revision : $0.from } ?? revision
+    var from = revision
+    if let rollout, rollout.from != number {
+      let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs
+      if !wasWhole { from = rollout.from }
+    }
     revisions.removeAll { $0.number == number || $0.number == revision }
     revisions.append(ServiceRevision(number: revision, task: spec.task, madeAt: rollout?.startedAt ?? meta.createdAt))
     (revision, spec.task) = (number, template)
@@ -101,6 +121,7 @@ extension ClusterService {
     if kind == .update { rollout?.strategy = spec.update.strategy }
     forgetRevisions(but: from)
     imageDigests = imageDigests.filter { self.template(of: $0.key) != nil }
+    awaitedJobs = awaitedJobs.filter { self.template(of: $0.revision) != nil }
   }
 
   private mutating func forgetRevisions(but kept: UInt64) {

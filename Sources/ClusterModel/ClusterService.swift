@@ -21,6 +21,8 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var virtualIP: IPv4Address?
   /// By slot: the node that it stays on, while its template pins slots.
   package var pins: [Int: NodeID] = [:]
+  /// The runs of jobs that its revisions still wait for.
+  package var awaitedJobs: [AwaitedJob] = []
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {

@@ -13,8 +13,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let networks = FeatureLevel(rawValue: 2)
   package static let volumes = FeatureLevel(rawValue: 3)
   package static let stacks = FeatureLevel(rawValue: 4)
+  package static let operations = FeatureLevel(rawValue: 5)
   /// The level of this version.
-  package static let current = stacks
+  package static let current = operations
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -25,6 +26,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .networks: "networks and mesh ports"
     case .volumes: "volumes and pinned slots"
     case .stacks: "stacks and their options"
+    case .operations: "stack history and stored operations"
     default: "the features of level \(rawValue)"
     }
   }
@@ -36,7 +38,8 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     throw WarrenError(
       .failedPrecondition,
       "\(features) need a newer version of Warren on every manager; nothing was stored; "
-        + "upgrade \(outdated.joined(separator: ", ")), then try again")
+        + "upgrade \(outdated.joined(separator: ", ")), then try again",
+      reason: .managersTooOld)
   }
 }
 

@@ -4,6 +4,9 @@ extension ServiceSpec {
   /// The `name` of the Compose file that `warren apply` made a service from.
   package static let projectLabel = "com.docker.compose.project"
 
+  /// The stack that it belongs to.
+  package var stack: String? { labels[Self.stackLabel].flatMap { $0.isEmpty ? nil : $0 } }
+
   /// Fills in `{{index .Service.Labels "KEY"}}`. Tasks do not carry their service's labels, so this is done before it is stored.
   package mutating func expandLabelTemplates() {
     func expand(_ text: String) -> String {

@@ -18,6 +18,10 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     case notTakenIn
     /// The manager passed the call on to a leader that leads no more; it can be asked again at once.
     case leaderChanged
+    /// A manager lacks the feature level that the call needs.
+    case managersTooOld
+    /// The caller's certificate was revoked.
+    case certificateRevoked
   }
 
   package var code: Code

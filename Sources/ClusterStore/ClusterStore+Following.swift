@@ -10,7 +10,7 @@ extension ClusterStore {
 
   /// The same, and returns as soon as the state is as asked for.
   /// - Returns: false when the store closed or the task was cancelled before.
-  func until(_ isOfInterest: @escaping @Sendable (StoreEvent) -> Bool, _ isSo: (StoreView) async -> Bool) async -> Bool {
+  package func until(_ isOfInterest: @escaping @Sendable (StoreEvent) -> Bool, _ isSo: (StoreView) async -> Bool) async -> Bool {
     while !Task.isCancelled {
       let (view, changes) = watch(isOfInterest)
       if await isSo(consume view) { return true }

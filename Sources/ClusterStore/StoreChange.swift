@@ -14,6 +14,9 @@ package indirect enum StoreChange: Sendable, Equatable {
   case secretValue(old: SecretValue?, new: SecretValue?)
   case volume(old: ClusterVolume?, new: ClusterVolume?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
+  case stack(old: ClusterStack?, new: ClusterStack?)
+  case stackDeploy(old: StackDeploy?, new: StackDeploy?)
+  case operation(old: ClusterOperation?, new: ClusterOperation?)
   case request(old: RequestRecord?, new: RequestRecord?)
 
   package var kind: StoreObjectKind {
@@ -27,6 +30,9 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .secretValue: .secretValue
     case .volume: .volume
     case .network: .network
+    case .stack: .stack
+    case .stackDeploy: .stackDeploy
+    case .operation: .operation
     case .request: .request
     }
   }

@@ -5,7 +5,7 @@ package import WarrenProto
 /// What the store keeps: one table per kind. The raw values are those of `warren.v1.ObjectKind`.
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
-  case network = 12
+  case network = 12, stack, stackDeploy, operation
 
   package var objectType: any StoreObject.Type {
     switch self {
@@ -19,6 +19,9 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .request: RequestRecord.self
     case .secretValue: SecretValue.self
     case .network: ClusterNetwork.self
+    case .stack: ClusterStack.self
+    case .stackDeploy: StackDeploy.self
+    case .operation: ClusterOperation.self
     }
   }
 }
@@ -100,7 +103,7 @@ extension ClusterService: StoreObject {
   }
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
-  package var requiredFeatureLevel: FeatureLevel { spec.requiredFeatureLevel }
+  package var requiredFeatureLevel: FeatureLevel { awaitedJobs.isEmpty ? spec.requiredFeatureLevel : .operations }
 }
 
 extension ClusterTask: StoreObject {
@@ -156,6 +159,34 @@ extension ClusterNetwork: StoreObject {
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .network(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .networks }
+}
+
+extension ClusterStack: StoreObject {
+  package static let objectKind = StoreObjectKind.stack
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackTable }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .stack(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stack(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .operations }
+}
+
+extension StackDeploy: StoreObject {
+  package static let objectKind = StoreObjectKind.stackDeploy
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeployTable }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .stackDeploy(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stackDeploy(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .operations }
+}
+
+extension ClusterOperation: StoreObject {
+  package static let objectKind = StoreObjectKind.operation
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operationTable }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .operation(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .operation(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .operations }
+  /// Of two calls that start the same operation at once, one starts over and finds the other's.
+  package var uniqueKeys: [String] {
+    isFinished || kind == .pruneStack ? [] : ["\(kind.rawValue)/\(subject)"]
+  }
 }
 
 extension RequestRecord: StoreObject {

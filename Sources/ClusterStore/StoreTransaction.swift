@@ -4,7 +4,7 @@ package import ClusterModel
 package struct StoreTransaction {
   /// The base view with this transaction's changes.
   package private(set) var view: StoreView
-  let base: StoreView
+  package let base: StoreView
   /// The objects put, removed or checked, each once, in the order of first touch.
   private(set) var touched: [StoreObjectKey] = []
   private var known: Set<StoreObjectKey> = []

@@ -25,6 +25,9 @@ extension StoreView {
     message.secretValues = sorted(secretValueTable).map(\.wire)
     message.volumes = sorted(volumeTable).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
+    message.stacks = sorted(stackTable).map(\.wire)
+    message.stackDeploys = sorted(stackDeployTable).map(\.wire)
+    message.operations = sorted(operationTable).map(\.wire)
     message.requests = requestAges.ordered.compactMap { requestTable[$0]?.wire }
     var options = BinaryEncodingOptions()
     options.useDeterministicOrdering = true
@@ -53,6 +56,9 @@ extension StoreView {
       for wire in message.secretValues { set(SecretValue(wire: wire)) }
       for wire in message.volumes { set(try ClusterVolume(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }
+      for wire in message.stacks { set(try ClusterStack(wire: wire)) }
+      for wire in message.stackDeploys { set(try StackDeploy(wire: wire)) }
+      for wire in message.operations { set(try ClusterOperation(wire: wire)) }
       for wire in message.requests { set(try RequestRecord(wire: wire)) }
     } catch { throw Self.tooNew(index, "holds a value unknown here (\(error))") }
     unknown = UnknownFields(Array(message.unknownFields.data))

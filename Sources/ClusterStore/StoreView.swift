@@ -15,6 +15,9 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var secretValueTable = StoreTable<SecretValue>()
   package internal(set) var volumeTable = StoreTable<ClusterVolume>()
   package internal(set) var networkTable = StoreTable<ClusterNetwork>()
+  package internal(set) var stackTable = StoreTable<ClusterStack>()
+  package internal(set) var stackDeployTable = StoreTable<StackDeploy>()
+  package internal(set) var operationTable = StoreTable<ClusterOperation>()
   package internal(set) var requestTable = StoreTable<RequestRecord>()
 
   var tasksByService = StoreIndex<ServiceID, TaskID>()
@@ -64,6 +67,13 @@ extension StoreView {
   package func network(named name: String) -> ClusterNetwork? { networkTable.named(name) }
   /// Without `default`.
   package var networks: StoreTable<ClusterNetwork> { networkTable }
+
+  package func stack(_ name: String) -> ClusterStack? { stackTable[Identifier(name)] }
+  package var stacks: StoreTable<ClusterStack> { stackTable }
+  package var stackDeploys: StoreTable<StackDeploy> { stackDeployTable }
+
+  package func operation(_ id: OperationID) -> ClusterOperation? { operationTable[id] }
+  package var operations: StoreTable<ClusterOperation> { operationTable }
 
   /// The outcome of an earlier request with this id, if it is young or among the newest: see `requestLimit`.
   package func request(_ id: Identifier<RequestRecord>) -> RequestRecord? { requestTable[id] }

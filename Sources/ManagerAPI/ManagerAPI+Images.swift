@@ -48,7 +48,7 @@ extension ManagerAPI {
   package func pullImage(
     request: Warren_V1_PullImageRequest, response: RPCWriter<Warren_V1_PullImageProgress>, context: ServerContext
   ) async throws {
-    try Self.checkImage(request.reference)
+    try ServiceSpec.checkImage(request.reference)
     let node = try await imageNode(request.nodeID)
     let view = store.view
     let login = try view.registryLogin(for: request.reference).flatMap { try sealer.open($0.currentValue, in: view).login }

@@ -1,22 +1,27 @@
 import ClusterModel
 package import GRPCCore
+import Manager
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
   /// For so long tasks of a draining node stay until others run in their place, when nobody says how long.
-  static let drainGrace = Duration.seconds(300)
+  static let defaultDrainGrace = Duration.seconds(300)
   static let longestDrainGrace = Duration.seconds(7 * 86_400)
+
+  static func drainGrace(_ requested: Duration?) throws(WarrenError) -> Duration {
+    let grace = requested ?? defaultDrainGrace
+    if grace >= .zero, grace <= longestDrainGrace { return grace }
+    throw WarrenError(
+      .invalidArgument,
+      "the grace of a drain cannot be \(grace); tasks may stay from 0 seconds to 7 days; leave it out for 5 minutes")
+  }
 
   /// Needs no request id: done twice, it is the same.
   package func updateNode(request: Warren_V1_UpdateNodeRequest, context: ServerContext) async throws -> Warren_V1_UpdateNodeResponse {
     let availability = try ClusterNode.Availability(requested: request.availability)
-    let grace = request.hasDrainGrace ? Duration(wire: request.drainGrace) : Self.drainGrace
-    guard grace >= .zero, grace <= Self.longestDrainGrace else {
-      throw WarrenError(
-        .invalidArgument, "the grace of a drain cannot be \(grace); tasks may stay from 0 seconds to 7 days; leave it out for 5 minutes")
-    }
+    let grace = try Self.drainGrace(request.hasDrainGrace ? Duration(wire: request.drainGrace) : nil)
     guard availability == .drain || !request.hasDrainGrace else {
       throw WarrenError(.invalidArgument, "a grace was given for node \(request.id.quoted), which is not to drain; leave it out, or drain the node")
     }
@@ -31,6 +36,9 @@ extension ManagerAPI {
       let stored = try transaction.view.findNode(request.id)
       var node = stored
       if let availability { try node.change(to: availability, deadline: deadline, byItself: own != nil) }
+      // A drain that is still moving volumes would otherwise drain the node later.
+      let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
+      if let drain, availability == .active, own == nil { try transaction.cancel(drain) }
       for key in request.removedLabels { node.labels[key] = nil }
       node.labels.merge(request.labels) { $1 }
       try LabelRules.validate(node.labels, of: "node")

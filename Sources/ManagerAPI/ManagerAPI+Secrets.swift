@@ -3,7 +3,6 @@ import ClusterStore
 import FoundationEssentials
 package import GRPCCore
 import Manager
-import OCI
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -18,7 +17,7 @@ extension ManagerAPI {
     var secret = ClusterSecret(id: .random(), kind: try ClusterSecret.Kind(wire: request.kind), name: request.name)
     (secret.labels, secret.isMemoryOnly, secret.username) = (request.labels, request.noOffline, request.username)
     secret.versionCreatedAt = store.now()
-    try Self.validate(secret, size: request.data.count)
+    try secret.validate(size: request.data.count)
     let id = try await store.update { transaction in
       if let record = try transaction.outcome(of: "CreateSecret", requestID: request.requestID) { return record.objectID }
       if transaction.view.secret(secret.kind, named: secret.name) != nil {
@@ -74,13 +73,14 @@ extension ManagerAPI {
       guard request.hasData else { throw WarrenError(.invalidArgument, "a user name is given without a password; give both") }
       secret.username = request.username
     }
-    try Self.validate(secret, size: request.data.count)
+    try secret.validate(size: request.data.count)
     var value: SecretValue?
     if request.hasData {
       let data = Array(request.data)
       // A value that cannot be opened any more is replaced like any other.
       if secret.username != old.username || (try? sealer.open(old.currentValue, in: transaction.view))?.data != data {
-        (secret.version, secret.versionCreatedAt) = (old.version + 1, store.now())
+        secret.version = old.nextVersion
+        secret.versionCreatedAt = store.now()
         value = try sealer.seal(data, as: secret, in: transaction.view)
       }
     }
@@ -129,24 +129,5 @@ extension ManagerAPI {
     answer.services = users[secret.id] ?? []
     answer.bindings = 0
     return answer
-  }
-
-  static func validate(_ secret: ClusterSecret, size: Int) throws(WarrenError) {
-    try secret.kind.validate(size: size)
-    try LabelRules.validate(secret.labels, of: secret.kind.noun)
-    guard secret.kind == .registry else {
-      if !secret.username.isEmpty { throw .invalid("a user name is given", "only a registry login has one", "leave it out") }
-      return try secret.kind.validate(name: secret.name)
-    }
-    guard (try? ImageReference("\(secret.name)/image"))?.loginName == secret.name else {
-      throw .invalid(
-        "\(secret.name.quoted) is not a registry", "images could not name it",
-        "use its host as in an image's name, such as docker.io or registry.local:5000")
-    }
-    // RFC 7617, section 2.
-    let isValid = secret.username.unicodeScalars.allSatisfy { $0 != ":" && $0.properties.generalCategory != .control }
-    guard isValid, (1...1024).contains(secret.username.utf8.count) else {
-      throw .invalid("the user name is not valid", "it is empty, too long, or has a colon or a control character", "give another")
-    }
   }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
 package import GRPCCore
-import OCI
+import Manager
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -9,18 +9,13 @@ package import WarrenProto
 extension ManagerAPI {
   package func createService(request: Warren_V1_CreateServiceRequest, context: ServerContext) async throws -> Warren_V1_CreateServiceResponse {
     let spec = try ServiceSpec(wire: request.spec)
-    try spec.validate(checkingImage: Self.checkImage)
+    try spec.validate()
     let id = newServiceID()
     let made = try await store.update { transaction in
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
         return try transaction.service(of: record, id: record.objectID)
       }
-      if let other = transaction.view.service(named: spec.name) { throw Self.nameTaken(by: other) }
-      var service = try transaction.newService(id: id, spec: spec)
-      try transaction.bindNetworks(of: service.spec.task, service: id)
-      service.spec.task = try transaction.bindSecrets(of: service.spec.task)
-      try transaction.view.checkVolumes(of: service)
-      try transaction.put(service)
+      let service = try transaction.createService(id: id, spec: spec)
       try transaction.view.refuseStartCycle(of: service)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
       return service
@@ -38,6 +33,7 @@ extension ManagerAPI {
       let old = try transaction.view.findService(request.id)
       let new = try change.apply(to: old, in: &transaction, now: store.now())
       try transaction.put(new)
+      try transaction.followUpdate(ofJob: old, to: new)
       try transaction.view.refuseStartCycle(of: new)
       let previousReplicas = old.spec.mode.replicas
       try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
@@ -124,19 +120,5 @@ extension ManagerAPI {
       $0.updated = UInt32(clamping: view.updated(of: service))
     }
     return answer
-  }
-
-  static func nameTaken(by other: ClusterService) -> WarrenError {
-    let name = other.spec.name
-    if other.deleting {
-      return WarrenError(.alreadyExists, "service \(name) still exists; it is being deleted; wait until it is gone, or choose another name")
-    }
-    return WarrenError(
-      .alreadyExists, "service \(name) exists already; names are unique without regard to case; choose another name, or delete it first")
-  }
-
-  /// The syntax only: whether the image exists is found out by the worker that pulls it.
-  static func checkImage(_ text: String) throws(WarrenError) {
-    do { _ = try ImageReference(text) } catch { throw WarrenError(.invalidArgument, error.message) }
   }
 }

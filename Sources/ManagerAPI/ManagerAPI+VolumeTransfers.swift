@@ -8,10 +8,9 @@ import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
 
-/// Copies of a volume's data. They pass through the leader, a piece at a time.
+/// Copies of a volume's data that live as long as the client's call.
 extension ManagerAPI {
-  private typealias Report = @Sendable (_ step: String, _ done: Int64, _ total: Int64) async throws -> Void
-
+  /// For clients of 0.2.0, and while a manager is too old for `startVolumeMove`.
   package func moveVolume(
     request: Warren_V1_MoveVolumeRequest, response: RPCWriter<Warren_V1_MoveVolumeProgress>, context: ServerContext
   ) async throws {
@@ -19,48 +18,28 @@ extension ManagerAPI {
       try VolumeMovePlan(moving: try view.findVolume(request.id), to: node.isEmpty ? nil : try view.findNode(node), in: view)
     }
     let plan = try makePlan(to: request.nodeID, in: try await currentView())
-    let report: Report = { step, done, total in
+    let report: VolumeCopier.Report = { progress in
       try await response.write(
-        .with { ($0.names, $0.nodeID, $0.step, $0.doneBytes, $0.totalBytes) = (plan.volumes.map(\.name), plan.target.rawValue, step, done, total) })
+        .with {
+          $0.names = plan.volumes.map(\.name)
+          $0.nodeID = plan.target.rawValue
+          $0.step = progress.step
+          $0.doneBytes = progress.doneBytes
+          $0.totalBytes = progress.totalBytes
+        })
     }
-    // Nothing is stopped for a move that cannot succeed.
-    for volume in plan.volumes {
-      for node in [volume.nodeID, plan.target].compactMap(\.self) { _ = try volumeOperations(on: node, for: volume.name) }
-    }
-    try await report("stopping", 0, 0)
+    try copier.requireNodes(of: plan)
+    try await report(CopyProgress("stopping"))
     try await context.whileConnected {
       try await store.withLockedVolumes("moved to node \(plan.target)", in: overview().term) {
         try makePlan(to: plan.target.rawValue, in: $0.view).volumes
       } _: { volumes in
-        try await switchToCopies(of: volumes, on: plan.target) { try await copy($0, to: plan.target, report) }
-      }
-    }
-    try await report("done", 0, 0)
-  }
-
-  /// - Returns: false when there is no data to copy.
-  private func copy(_ volume: ClusterVolume, to node: NodeID, _ report: @escaping Report) async throws -> Bool {
-    guard let from = volume.nodeID, let new = volume.transfer?.dataID else { return false }
-    let (source, target) = (try volumeOperations(on: from, for: volume.name), try volumeOperations(on: node, for: volume.name))
-    let found = try await source.listVolumes(volume.dataID, withSizes: true).first
-    if found == nil, !volume.hasData { return false }
-    let (total, sent) = (found?.sizeBytes ?? 0, NIOLockedValueBox<Int64>(0))
-    try await target.importVolume(new, name: volume.name) { write in
-      try await source.exportVolume(volume.dataID, exclusive: true) { chunk in
-        try await write(chunk)
-        let done = sent.withLockedValue { sent in
-          sent += Int64(chunk.count)
-          return sent
+        try await switchToCopies(of: volumes, on: plan.target) {
+          try await copier.copy($0, to: plan.target, report: report)
         }
-        try await report("copying \(volume.name)", done, total)
       }
     }
-    try await report("verifying \(volume.name)", total, total)
-    async let original = source.checksum(ofVolume: volume.dataID)
-    guard try await target.checksum(ofVolume: new) == original else {
-      throw WarrenError(.dataLoss, "the copy of volume \(volume.name) on node \(node) differs; the volume stays on \(from); check that node's disk")
-    }
-    return true
+    try await report(CopyProgress("done"))
   }
 
   /// Makes a copy of each locked volume, switches to all of them in one transaction, and deletes the old data.
@@ -69,23 +48,19 @@ extension ManagerAPI {
     do {
       for volume in volumes where try await makeCopy(volume) { copied.insert(volume.id) }
     } catch {
-      await discard(volumes.compactMap(\.transfer?.dataID).map { (node, $0) })
+      await discard(volumes.compactMap { $0.copyLocation(on: node) })
       throw error
     }
     // If this fails it may still have been committed, so both copies are kept. One of them is listed as unknown.
     try await store.update { [copied] transaction in
       for volume in volumes { try transaction.switchToCopy(of: volume, on: node, hasData: copied.contains(volume.id), now: store.now()) }
     }
-    await discard(volumes.compactMap { volume in volume.nodeID.map { ($0, volume.dataID) } })
+    await discard(volumes.compactMap(\.location))
   }
 
   /// Also when the caller has gone. What cannot be deleted is listed as unknown.
-  private func discard(_ directories: [(node: NodeID, data: String)]) async {
-    await Task {
-      for (node, data) in directories {
-        try? await withDeadline(.seconds(30)) { try await volumeOperations(on: node, for: "").deleteVolume(data) }
-      }
-    }.value
+  private func discard(_ locations: [DataLocation]) async {
+    await Task { for location in locations { await copier.delete(location) } }.value
   }
 
   package func exportVolume(
@@ -96,18 +71,26 @@ extension ManagerAPI {
       guard let node = volume.nodeID, volume.hasData else {
         throw WarrenError(.failedPrecondition, "volume \(volume.name) has no data yet; no task has used it")
       }
-      return try volumeOperations(on: node, for: volume.name)
+      return try copier.operations(on: node, for: volume.name)
     }
-    @Sendable func send(_ volume: ClusterVolume) async throws {
+    @Sendable func send(_ volume: ClusterVolume, report: @escaping VolumeCopier.Report = { _ in }) async throws {
       let source = try source(of: volume)
-      let size = try await source.listVolumes(volume.dataID, withSizes: true).first?.sizeBytes
-      try await response.write(.with { $0.totalBytes = size ?? 0 })
-      try await source.exportVolume(volume.dataID, exclusive: request.stop) { chunk in try await response.write(.with { $0.chunk = Data(chunk) }) }
+      let size = try await source.listVolumes(volume.dataID, withSizes: true).first?.sizeBytes ?? 0
+      try await response.write(.with { $0.totalBytes = size })
+      let sent = NIOLockedValueBox<Int64>(0)
+      try await source.exportVolume(volume.dataID, exclusive: request.stop) { chunk in
+        try await response.write(.with { $0.chunk = Data(chunk) })
+        sent.withLockedValue { $0 += Int64(chunk.count) }
+        try await report(CopyProgress("exporting", done: sent.withLockedValue { $0 }, of: size))
+      }
     }
     let volume = try await currentView().findVolume(request.id)
     _ = try source(of: volume)
     try await context.whileConnected {
       guard request.stop else { return try await send(volume) }
+      if store.view.supports(.operations) {
+        return try await ExportStop(store: store, activity: activity).read(volume, send: send)
+      }
       try await store.withLockedVolumes("exported", in: overview().term) {
         [try $0.view.findVolume(volume.id.rawValue)]
       } _: {
@@ -135,7 +118,7 @@ extension ManagerAPI {
     let new = ClusterVolume(id: .random(), name: first.name)
     if existing == nil { try new.validate() }
     let node = try importNode(first, existing, in: view)
-    let target = try volumeOperations(on: node, for: first.name)
+    let target = try copier.operations(on: node, for: first.name)
     try await context.whileConnected {
       guard let existing else {
         try await target.importVolume(new.dataID, name: new.name, from: archive)

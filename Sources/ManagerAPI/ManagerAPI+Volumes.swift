@@ -61,14 +61,14 @@ extension ManagerAPI {
     if !request.requestID.isEmpty, view.request(Identifier(request.requestID)) != nil { return .init() }
     guard (try? view.findVolume(request.id)) != nil else {
       let unknown = try await unknownVolume(request.id)
-      try await volumeOperations(on: NodeID(unknown.nodeID), for: unknown.name).deleteVolume(unknown.dataID)
+      try await copier.operations(on: NodeID(unknown.nodeID), for: unknown.name).deleteVolume(unknown.dataID)
       return .init()
     }
     let removed = try await store.update { transaction -> ClusterVolume? in
       if try transaction.outcome(of: "DeleteVolume", requestID: request.requestID) != nil { return nil }
       let volume = try transaction.view.findVolume(request.id)
       try transaction.delete(volume)
-      if let node = volume.nodeID, volume.hasData, !request.force, (try? volumeOperations(on: node, for: volume.name)) == nil {
+      if let node = volume.nodeID, volume.hasData, !request.force, (try? copier.operations(on: node, for: volume.name)) == nil {
         throw WarrenError(
           .failedPrecondition,
           "volume \(volume.name) is on node \(node), which cannot be reached; nothing was deleted; use --force to forget it and leave its data there")
@@ -76,7 +76,7 @@ extension ManagerAPI {
       try transaction.remember("DeleteVolume", requestID: request.requestID, object: volume.id.rawValue)
       return volume
     }
-    if let removed, let node = removed.nodeID, let operations = try? volumeOperations(on: node, for: removed.name) {
+    if let removed, let node = removed.nodeID, let operations = try? copier.operations(on: node, for: removed.name) {
       try await operations.deleteVolume(removed.dataID)
     }
     return .init()
@@ -117,11 +117,6 @@ extension ManagerAPI {
     return node.id
   }
 
-  func volumeOperations(on node: NodeID, for name: String) throws(WarrenError) -> any VolumeOperations {
-    if let operations = try? operations(on: node, for: "") { return operations }
-    throw WarrenError(.failedPrecondition, "node \(node) cannot be reached, and volume \(name) needs it; try again when it is back")
-  }
-
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
     return Self.answer(try view.findVolume(id.rawValue), view.volumeUsers(), Inventory())
@@ -148,7 +143,7 @@ extension ManagerAPI {
     await withTaskGroup(of: Inventory.self) { group in
       for node in nodes where node.roles.contains(.worker) && node.description.featureLevel >= .volumes {
         group.addTask {
-          let operations = try? volumeOperations(on: node.id, for: "")
+          let operations = try? copier.operations(on: node.id, for: "")
           let copies = try? await withDeadline(.seconds(withSizes ? 15 : 5)) { try await operations?.listVolumes(data, withSizes: withSizes) }
           return copies.map { Inventory(copies: [node.id: $0]) } ?? Inventory(notes: ["node \(node.id) did not answer"])
         }

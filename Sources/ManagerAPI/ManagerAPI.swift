@@ -37,6 +37,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Nil for a manager that takes in no nodes.
   let nodes: NodeAdmission?
   let common: CommonSettings?
+  /// Shared with the operations that this manager carries out while it leads.
+  let activity: OperationActivity
   let newServiceID: @Sendable () -> ServiceID
 
   package init(
@@ -44,7 +46,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     rollCall: @escaping @Sendable () async -> RaftOverview = { .alone }, identity: Identity,
     localNode: (any NodeOperations)?,
     workers: ConnectedWorkers = ConnectedWorkers(), nodes: NodeAdmission? = nil, common: CommonSettings? = nil,
-    newServiceID: @escaping @Sendable () -> ServiceID = { .random() }
+    activity: OperationActivity = OperationActivity(), newServiceID: @escaping @Sendable () -> ServiceID = { .random() }
   ) {
     self.store = store
     self.log = log
@@ -55,6 +57,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     self.workers = workers
     self.nodes = nodes
     self.common = common
+    self.activity = activity
     self.newServiceID = newServiceID
   }
 
@@ -70,6 +73,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     if let remote = workers.operations(on: node) { return remote }
     throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")
   }
+
+  package var copier: VolumeCopier { VolumeCopier { try? operations(on: $0, for: "") } }
 
   /// The manager that the caller is connected with.
   var asked: NodeID { if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node } }

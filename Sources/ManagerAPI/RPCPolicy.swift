@@ -54,6 +54,16 @@ struct RPCPolicy: Sendable {
     "ListServices": RPCPolicy(.adminsAndManagers),
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),
 
+    "GetStack": RPCPolicy(.admins),
+    "RollBackStack": RPCPolicy(.admins),
+    "DeleteStacks": RPCPolicy(.admins),
+    "StartVolumeMove": RPCPolicy(.admins),
+    "StartDrain": RPCPolicy(.admins),
+    "CancelOperation": RPCPolicy(.admins),
+    // Only the leader knows how far a copy is.
+    "GetOperation": RPCPolicy(.admins, .forwardedToLeader),
+    "ListOperations": RPCPolicy(.admins, .forwardedToLeader),
+
     "ListTasks": RPCPolicy(.workersOwnObjects),
     "GetTask": RPCPolicy(.workersOwnObjects),
     "WatchTasks": RPCPolicy(.workersOwnObjects),

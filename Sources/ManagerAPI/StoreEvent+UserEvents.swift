@@ -17,7 +17,10 @@ extension StoreEvent {
       case .network(nil, let new?): [.make(.network, "created", id: new.id.rawValue, name: new.name)]
       case .network(let old?, nil): [.make(.network, "removed", id: old.id.rawValue, name: old.name)]
       case .volume(let old, let new): Self.events(of: old, new)
-      case .cluster, .token, .secretValue, .network, .request: []
+      case .stackDeploy(nil, let new?): [.make(new)]
+      case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
+      case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
+      case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .operation, .request: []
       }
     }.map { event in
       var event = event
@@ -128,6 +131,8 @@ extension StoreView {
       guard volume.owner?.isSuperseded == true, let node = volume.nodeID else { continue }
       events.append((volume.meta.updatedAt, .make(volume, "left-behind", message: "it is kept on node \(node)")))
     }
+    for deploy in stackDeploys { events.append((deploy.meta.createdAt, .make(deploy))) }
+    for operation in operations { events.append((operation.meta.updatedAt, .make(operation))) }
     for node in nodes {
       events.append((node.meta.createdAt, .make(node, "joined")))
       events.append((node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
@@ -168,6 +173,17 @@ extension Warren_V1_Event {
     var event = make(.volume, action, id: volume.id.rawValue, name: volume.name, message: message)
     event.nodeID = volume.nodeID?.rawValue ?? ""
     return event
+  }
+
+  fileprivate static func make(_ deploy: StackDeploy) -> Self {
+    let action = deploy.isAdopted ? "adopted" : deploy.restores == nil ? "deployed" : "rolled-back"
+    let message = "deploy \(deploy.number)" + (deploy.restores.map { ", as deploy \($0)" } ?? "")
+    return make(.stack, action, id: deploy.stack, message: message)
+  }
+
+  fileprivate static func make(_ operation: ClusterOperation) -> Self {
+    let message = operation.failure?.message ?? ""
+    return make(.operation, "\(operation.state)", id: operation.id.rawValue, name: operation.title, message: message)
   }
 
   fileprivate static func make(_ node: ClusterNode, _ action: String, message: String = "", index: UInt64 = 0) -> Self {

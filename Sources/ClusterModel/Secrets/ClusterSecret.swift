@@ -28,6 +28,8 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
   package var labels: [String: String] = [:]
   /// The current version, counted from 1.
   package var version: UInt64 = 1
+  /// The highest version that it had, once a stack's rollback has returned to a lower one; else 0.
+  package var highestVersion: UInt64 = 0
   package var versionCreatedAt = Timestamp.epoch
   /// `--no-offline`: workers never write it to disk.
   package var isMemoryOnly = false
@@ -43,6 +45,9 @@ package struct ClusterSecret: Hashable, Sendable, Identifiable {
     self.kind = kind
     self.name = name
   }
+
+  /// A number is never used again, because workers keep values by their ids.
+  package var nextVersion: UInt64 { max(version, highestVersion) + 1 }
 
   package var currentValue: SecretValue.ID { SecretValue.id(of: id, version: version) }
 }

@@ -61,6 +61,7 @@ package enum CertificateRefusal: Error, Sendable, Equatable {
 
   package var error: WarrenError {
     if case .removed = self { return WarrenError(.unauthenticated, message, reason: .nodeRemoved) }
+    if case .revoked = self { return WarrenError(.unauthenticated, message, reason: .certificateRevoked) }
     return WarrenError(.unauthenticated, message)
   }
 }

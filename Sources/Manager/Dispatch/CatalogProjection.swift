@@ -19,7 +19,7 @@ extension StoreView {
       case .network(let old, let new): records = [old, new, (new ?? old).flatMap { networks[$0.id] }].map { $0.map(CatalogRecord.init) }
       case .service(let old, let new): records = [old, new, (new ?? old).flatMap { service($0.id) }].map { $0.map(CatalogRecord.init) }
       case .task(let old, let new): records = [old, new, (new ?? old).flatMap { task($0.id) }].map { $0.map(CatalogRecord.init) }
-      case .cluster, .token, .secret, .secretValue, .volume, .request: continue
+      case .cluster, .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .operation, .request: continue
       }
       if records[0] != records[1], let id = (records[0] ?? records[1])?.id { latest[id] = .some(records[2]) }
     }

@@ -15,6 +15,8 @@ package final class LeaderDuties: Service {
   private let sealer: SecretSealer
   private let logger: Logger
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
+  private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
+  package let activity = OperationActivity()
 
   /// - Parameter downAfter: how long a node may be silent before it counts as down.
   package init(
@@ -28,6 +30,9 @@ package final class LeaderDuties: Service {
     self.now = now
     self.logger = logger
   }
+
+  /// Gives operations their way to the nodes. Call it before `run`.
+  package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
 
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
@@ -69,12 +74,20 @@ package final class LeaderDuties: Service {
     let dispatcher = Dispatcher(store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, logger: logger)
     let loops = ControlLoops(store: store, term: leadership.term, now: now, logger: logger)
     let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
+    let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
+    let context = OperationContext(
+      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity)
     current.withLockedValue { $0 = dispatcher }
     await withDiscardingTaskGroup { group in
       group.addTask { try? await dispatcher.run() }
       group.addTask { try? await loops.run() }
       group.addTask { await members.run() }
-      group.addTask { [store] in await store.unlockVolumes { $0.term != leadership.term } }
+      group.addTask { await stacks.run() }
+      group.addTask { [store, logger] in
+        // This also waits until the view has all that earlier leaders committed.
+        await store.unlockVolumes { $0.term != leadership.term }
+        await OperationRunner(context: context, logger: logger).run()
+      }
     }
     current.withLockedValue { if $0 === dispatcher { $0 = nil } }
     logger.notice("leadership.ended", metadata: ["term": "\(leadership.term)"])

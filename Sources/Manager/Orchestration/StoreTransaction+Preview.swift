@@ -1,22 +1,25 @@
-package import ClusterModel
-package import ClusterStore
+import ClusterModel
+import ClusterStore
 import Orchestration
 
 extension StoreTransaction {
   /// What the control loops would make of these services next. It changes nothing.
-  /// - Returns: the volumes of their tasks, and for people why a task would find no node.
-  package func previewPlacement(of ids: [ServiceID], now: Timestamp) throws -> (volumes: [ClusterVolume], problems: [String]) {
+  /// - Returns: the volumes of their tasks, and why a task would find no node.
+  func previewPlacement(of ids: [ServiceID], now: Timestamp) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
     var scratch = StoreTransaction(base: view)
     try scratch.admitNodesToNetwork()
     for var service in ids.compactMap(view.service) where service.waitsToStart {
-      (service.waitsToStart, service.spec.startsAfterCompletion) = (false, [])
+      service.waitsToStart = false
+      service.spec.startsAfterCompletion = []
+      service.awaitedJobs = []
       try scratch.put(service)
     }
     _ = try Reconciler(now: now, newID: { .random() }, budget: TransactionBudget()).run(ids, placement: true, in: &scratch)
     let tasks = ids.map { scratch.view.tasks(ofService: $0).filter { $0.desiredState == .running } }
     let problems = tasks.compactMap { tasks in
       tasks.filter { !$0.isPlaced && !$0.status.message.isEmpty }.min { $0.slot < $1.slot }.map {
-        "\($0.displayName) cannot be placed: \($0.status.message)"
+        let text = "\($0.displayName) cannot be placed: \($0.status.message)"
+        return Finding(.unplaceable, ObjectName(.service, $0.serviceName), text: text)
       }
     }
     let named = ids.compactMap(view.service).flatMap { $0.volumeNames(ofSlot: 1) }.compactMap(scratch.view.volume(named:))

@@ -39,7 +39,7 @@ extension StoreChange {
     case .service, .task, .node: true
     case .cluster(let old, let new): old?.range != new?.range || old?.requestedRange != new?.requestedRange
     case .volume(let old, let new): old != nil && (old?.transfer != new?.transfer || old?.dataID != new?.dataID)
-    case .token, .secret, .secretValue, .network, .request: false
+    case .token, .secret, .secretValue, .network, .stack, .stackDeploy, .operation, .request: false
     }
   }
 }

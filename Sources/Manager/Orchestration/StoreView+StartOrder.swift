@@ -6,6 +6,16 @@ extension StoreView {
   /// The services that keep this one from getting its first tasks, or from being updated.
   package func blockers(of service: ClusterService) -> [ClusterService] {
     guard service.mayWaitForOthers, !service.deleting else { return [] }
+    let ordered = startBlockers(of: service)
+    let awaited = service.awaitedJobs.compactMap { awaited -> ClusterService? in
+      guard awaited.revision == service.revision, let job = self.service(awaited.job), !job.deleting else { return nil }
+      return job.revision == awaited.jobRevision && hasCompleted(job) ? nil : job
+    }
+    return ordered + awaited.filter { job in !ordered.contains { $0.id == job.id } }
+  }
+
+  private func startBlockers(of service: ClusterService) -> [ClusterService] {
+    guard service.waitsToStart || service.isUpdatingAfterJobs else { return [] }
     let jobs = service.spec.startsAfterCompletion
     return (service.waitsToStart ? service.spec.startsAfter : jobs).compactMap { name in
       guard let other = self.service(named: name), !other.deleting else { return nil }
@@ -34,7 +44,7 @@ extension StoreView {
   }
 
   /// Every task of its present revision has ended well.
-  private func hasCompleted(_ service: ClusterService) -> Bool {
+  func hasCompleted(_ service: ClusterService) -> Bool {
     let done = tasks(ofService: service.id).filter { $0.desiredState == .running && $0.revision == service.revision }
     return !service.waitsToStart && done.count >= service.spec.mode.replicas ?? 1 && done.allSatisfy { $0.status.state == .complete }
   }

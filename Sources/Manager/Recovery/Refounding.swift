@@ -82,6 +82,7 @@ package struct Refounding: Sendable, Equatable {
     }
     cluster.meta.version = view.index
     view.set(cluster)
+    endOperations(in: &view)
     // Nobody is left who could say that they have stopped.
     for task in view.tasks {
       guard let node = task.nodeID, view.node(node) == nil || node == manager && !runsContainers else { continue }
@@ -94,5 +95,21 @@ package struct Refounding: Sendable, Equatable {
       }
     }
     return view
+  }
+
+  /// The disks may be newer than this state: a directory that an operation would delete may be the only copy by now.
+  private func endOperations(in view: inout StoreView) {
+    for var operation in view.operations where !operation.isFinished {
+      let reason = "the \(operation.title) was ended by the recovery of the cluster; repeat it if it is still wanted"
+      operation.state = .failed
+      operation.failure = ClusterOperation.Failure(WarrenError(.failedPrecondition, reason))
+      operation.meta.version = view.index
+      view.set(operation)
+    }
+    for var stack in view.stacks where stack.deleting {
+      stack.deleting = false
+      stack.meta.version = view.index
+      view.set(stack)
+    }
   }
 }

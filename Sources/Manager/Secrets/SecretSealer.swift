@@ -22,12 +22,15 @@ package struct SecretSealer: Sendable {
     return value
   }
 
+  /// Also of a secret that a prune has deleted, and whose value a stack's history keeps.
+  func data(of value: SecretValue) throws -> [UInt8] { try keys().open(value.sealedData, for: .secret(value.id)) }
+
   /// - Throws: `dataLoss` when the store lacks the value or it is damaged.
   package func open(_ id: SecretValue.ID, in view: StoreView) throws -> NodeSecret {
     guard let value = view.secretValue(id), let secret = view.secret(value.secret) else {
       throw WarrenError(.dataLoss, "the secret value \(id) is missing from the store; update the secret")
     }
-    var opened = NodeSecret(id: id, kind: secret.kind, name: secret.name, data: try keys().open(value.sealedData, for: .secret(id)))
+    var opened = NodeSecret(id: id, kind: secret.kind, name: secret.name, data: try data(of: value))
     (opened.isMemoryOnly, opened.username) = (secret.isMemoryOnly, secret.username)
     return opened
   }

@@ -32,7 +32,7 @@ extension StoreTransaction {
   /// Stores a secret with the value of its current version, if that is new, and drops the versions that are unused.
   /// - Throws: `failedPrecondition` when a service uses it as an environment variable, and no longer could.
   package mutating func put(_ secret: ClusterSecret, value: SecretValue?) throws {
-    let retained = view.retainedValues(of: secret.id)
+    let retained = view.retainedValues()
     if let current = value ?? view.secretValue(secret.currentValue) {
       for service in view.services
       where !service.deleting && service.spec.task.container.secretEnv.contains(where: { $0.secretID == secret.id }) {
@@ -54,13 +54,16 @@ extension StoreTransaction {
     // Leaves room for a new value in the same transaction.
     var budget = TransactionBudget(bytes: maximumCommandSize - ClusterSecret.Kind.config.maximumBytes - (64 << 10))
     var changed: [ServiceID] = []
-    for var service in view.services where !service.deleting && !done.contains(service.id) {
+    for serviceID in view.services.map(\.id) where !done.contains(serviceID) {
+      guard let old = view.service(serviceID), !old.deleting else { continue }
+      var service = old
       var template = service.spec.task
       template.container.updateSecretReferences { _, reference in if reference.secretID == id { reference.pin(to: secret) } }
       guard template != service.spec.task else { continue }
       service.update(to: template, at: now)
       guard budget.take(service) else { break }
       try put(service)
+      try followUpdate(ofJob: old, to: service)
       changed.append(service.id)
     }
     if secret.meta.version != 0 { try check(secret) }
@@ -78,6 +81,22 @@ extension StoreTransaction {
     }
     try removeValues(of: secret, keeping: [])
     try remove(secret)
+  }
+
+  /// Removes an unused secret, but keeps the values that a stack's rollback would need.
+  mutating func prune(_ secret: ClusterSecret) throws {
+    try removeValues(of: secret, keeping: view.valuesOfDeploys())
+    try remove(secret)
+  }
+
+  mutating func removeUnusedValues(among ids: [SecretValue.ID]) throws {
+    if ids.isEmpty { return }
+    let retained = view.retainedValues()
+    let deployed = view.valuesOfDeploys()
+    for value in Set(ids).compactMap(view.secretValue) where !deployed.contains(value.id) {
+      let isUsed = view.secret(value.secret).map { $0.currentValue == value.id || retained.contains(value.id) }
+      if isUsed != true { try remove(value) }
+    }
   }
 
   private mutating func removeValues(of secret: ClusterSecret, keeping kept: Set<SecretValue.ID>) throws {

@@ -28,12 +28,13 @@ extension StoreView {
     return users.mapValues { $0.sorted() }
   }
 
-  /// The versions of a secret that a task may still be started with, after a rollback too.
-  func retainedValues(of secret: SecretID) -> Set<SecretValue.ID> {
+  /// The values that a task may still be started with, after a rollback of its service or its stack too.
+  func retainedValues() -> Set<SecretValue.ID> {
     let templates = services.filter { !$0.deleting }.flatMap { [$0.spec.task] + $0.revisions.map(\.task) + liveTemplates(of: $0) }
-    let references = templates.flatMap { $0.container.secretReferences.map(\.reference) }
-    return Set(references.filter { $0.secretID == secret }.map(\.valueID))
+    return valuesOfDeploys().union(templates.flatMap { $0.container.secretReferences.map(\.reference.valueID) })
   }
+
+  func valuesOfDeploys() -> Set<SecretValue.ID> { Set(stackDeploys.flatMap(\.secrets).map(\.currentValue)) }
 
   /// The templates of other revisions whose tasks are still meant to run.
   private func liveTemplates(of service: ClusterService) -> [TaskSpec] {

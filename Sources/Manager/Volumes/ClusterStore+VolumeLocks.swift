@@ -4,8 +4,8 @@ package import ClusterStore
 extension ClusterStore {
   /// Runs `body` with the volumes locked and their users stopped. However that ends, they are started again.
   ///
-  /// Only `body`'s own last transaction changes where the data is. So after a failure, or the loss of the leader, the volumes are
-  /// as they were.
+  /// For work that lives as long as a client's call. Only `body`'s own last transaction changes where the data is. So
+  /// after a failure, or the loss of the leader, the volumes are as they were.
   /// - Parameters:
   ///   - action: for people: `moved to n2`.
   ///   - choose: finds the volumes, in the transaction that locks them.
@@ -19,19 +19,10 @@ extension ClusterStore {
     do {
       let ids = try await update { transaction in
         let volumes = try choose(&transaction)
-        for (index, var volume) in volumes.enumerated() {
-          try volume.requireUnlocked()
-          volume.transfer = ClusterVolume.Transfer(action: action, dataID: "\(prefix)\(index)", term: term)
-          try transaction.put(volume)
-        }
-        try transaction.stopUsers(of: volumes, now: now())
+        try transaction.lock(volumes, action: action, prefix: prefix, term: term, now: now())
         return volumes.map(\.id)
       }
-      // Polled, because it takes as long as the containers need to stop.
-      while !view.tasks(using: ids.compactMap(view.volume)).isEmpty { try await Task.sleep(for: .milliseconds(50)) }
-      let volumes = ids.compactMap(view.volume).filter { $0.transfer?.dataID.hasPrefix(prefix) == true }
-      guard volumes.count == ids.count else { throw ClusterVolume.lockLost }
-      try await body(volumes)
+      try await body(try await stoppedVolumes(ids, lockedWith: prefix))
     } catch {
       await unlock()
       throw error
@@ -39,17 +30,20 @@ extension ClusterStore {
     await unlock()
   }
 
+  /// The locked volumes, once no task uses them.
+  func stoppedVolumes(_ ids: [VolumeID], lockedWith prefix: String) async throws -> [ClusterVolume] {
+    _ = await until({ $0.changes.contains { $0.kind == .task } }) { $0.tasks(using: ids.compactMap($0.volume)).isEmpty }
+    try Task.checkCancellation()
+    let view = view
+    let volumes = ids.compactMap(view.volume).filter { $0.transfer?.dataID.hasPrefix(prefix) == true }
+    guard volumes.count == ids.count, view.tasks(using: volumes).isEmpty else { throw ClusterVolume.lockLost }
+    return volumes
+  }
+
   /// Tries for a minute. If it still fails, this manager has lost its quorum, and the next leader does it.
   func unlockVolumes(where isOver: @Sendable (ClusterVolume.Transfer) -> Bool) async {
     for _ in 0..<60 {
-      do {
-        return try await update { transaction in
-          for var volume in transaction.view.volumes where volume.transfer.map(isOver) == true {
-            volume.transfer = nil
-            try transaction.put(volume)
-          }
-        }
-      } catch {
+      do { return try await update { try $0.unlockVolumes(where: isOver) } } catch {
         guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
       }
     }
@@ -57,6 +51,24 @@ extension ClusterStore {
 }
 
 extension StoreTransaction {
+  /// Stops the volumes' users, and keeps new ones from being placed.
+  /// - Parameter prefix: of the directories that copies are written to. It also identifies the lock.
+  mutating func lock(_ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp) throws {
+    for (index, var volume) in volumes.enumerated() {
+      try volume.requireUnlocked()
+      volume.transfer = ClusterVolume.Transfer(action: action, dataID: "\(prefix)\(index)", term: term)
+      try put(volume)
+    }
+    try stopUsers(of: volumes, now: now)
+  }
+
+  mutating func unlockVolumes(where isOver: (ClusterVolume.Transfer) -> Bool) throws {
+    for var volume in view.volumes where volume.transfer.map(isOver) == true {
+      volume.transfer = nil
+      try put(volume)
+    }
+  }
+
   /// Switches a locked volume to the copy that was made under this lock.
   package mutating func switchToCopy(of locked: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp) throws {
     guard let volume = view.volume(locked.id), let transfer = volume.transfer, transfer == locked.transfer else { throw ClusterVolume.lockLost }

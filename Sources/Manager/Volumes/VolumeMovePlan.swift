@@ -29,6 +29,7 @@ package struct VolumeMovePlan: Sendable {
     }
     func obstacle(_ node: ClusterNode) -> String? {
       if let obstacle = node.obstacleToVolumes { return obstacle }
+      if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
       for user in group.users {
         let broken = user.service.spec.task.placement.constraints.first { (try? Constraint(parsing: $0).matches(node)) != true }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }

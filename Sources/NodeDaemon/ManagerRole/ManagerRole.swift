@@ -106,7 +106,9 @@ struct ManagerRole: NodeRole {
         node: configuration.nodeID, raftAddress: configuration.raftAddress.description, version: WarrenVersion.current),
       localNode: localNode, workers: workers,
       nodes: NodeAdmission(store: store, now: { .now }, sealingKeys: membership.sealingKeys),
-      common: CommonSettings(nodeDown: configuration.nodeDownAfter, raftProfile: configuration.raftProfile))
+      common: CommonSettings(nodeDown: configuration.nodeDownAfter, raftProfile: configuration.raftProfile),
+      activity: control.duties.activity)
+    control.duties.attach(to: api.copier)
     let forwarding = LeaderForwarding(
       log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
     return try APIListening(

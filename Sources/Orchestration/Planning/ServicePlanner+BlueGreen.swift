@@ -36,6 +36,7 @@ extension ServicePlanner {
       }
       let serving = Slot(slot.key, of: former.filter { !$0.isStandby })
       fill(serving, from: template(for: serving))
+      if isHeld, !current(slot).contains(where: { $0.revision == rollout.to }) { return }
       fill(Slot(slot.key, of: members(of: slot).filter { $0.revision == rollout.to }), from: newTemplate)
     }
   }

@@ -74,7 +74,7 @@ extension ServicePlanner {
     // By the task itself: after many updates its revision may be forgotten.
     if let last { return Template(number: last.revision, spec: last.spec) }
     // A new slot waits for the new revision to prove itself, but not for one that is gone back to.
-    if rollout.kind == .rollback { return newTemplate }
+    if rollout.kind == .rollback, !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
 
@@ -89,7 +89,8 @@ extension ServicePlanner {
 
   /// Notes which tasks have proved themselves and which have failed, draws the consequences, and says whose turn it is.
   mutating func advanceRollout(of slots: [Slot]) {
-    guard service.isRolling else { return }
+    // Without slots a held rollout would complete, and the next slot would start the new revision.
+    guard service.isRolling, !(isHeld && slots.isEmpty) else { return }
     for slot in slots { prove(slot) }
     let revision = service.revision
     if service.rollout?.state == .running { countFailures(in: slots) }

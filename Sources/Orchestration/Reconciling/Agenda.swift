@@ -46,7 +46,7 @@ package struct Agenda {
     if let new {
       if new.isRolling { rolling.insert(new.id) } else { rolling.remove(new.id) }
       if old?.rollout?.state != new.rollout?.state || old?.spec != new.spec || old?.revision != new.revision || old?.deleting != new.deleting
-        || old?.waitsToStart != new.waitsToStart
+        || old?.waitsToStart != new.waitsToStart || old?.awaitedJobs != new.awaitedJobs
       {
         services.insert(new.id)
         services.formUnion(waiting)
@@ -100,7 +100,8 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  package var mayWaitForOthers: Bool { waitsToStart || isRolling && rollout?.kind == .update && !spec.startsAfterCompletion.isEmpty }
+  package var mayWaitForOthers: Bool { waitsToStart || awaitsJobs || isUpdatingAfterJobs }
+  package var isUpdatingAfterJobs: Bool { isRolling && rollout?.kind == .update && !spec.startsAfterCompletion.isEmpty }
 }
 
 extension ClusterNode {

@@ -37,8 +37,9 @@ package struct Reconciler {
         outcome.done[id] = .some(nil)
         continue
       }
-      let begins = service.waitsToStart
+      let begins = service.waitsToStart || !isHeld && service.awaitsJobs
       service.waitsToStart = false
+      if begins { service.setAwaitedJobs([]) }
       var plan = ServicePlanner.plan(service: service, tasks: transaction.tasks(ofService: id), nodes: nodes, isHeld: isHeld, now: now, newID: newID)
       if begins, plan.service == nil, !plan.removesService { plan.service = service }
       let saved = transaction

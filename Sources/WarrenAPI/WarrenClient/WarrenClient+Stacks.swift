@@ -3,6 +3,22 @@ package import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
+  package func stack(_ name: String, _ options: CallOptions) async throws -> Warren_V1_GetStackResponse {
+    try await call(needing: .operations) { try await $0.getStack(.with { $0.name = name }, options: options) }
+  }
+
+  /// - Parameter deploy: nil for the previous one.
+  package func rollBackStack(
+    _ name: String, to deploy: UInt64?, _ options: CallOptions
+  ) async throws -> Warren_V1_RollBackStackResponse {
+    let request = Warren_V1_RollBackStackRequest.with {
+      $0.name = name
+      $0.to = deploy ?? 0
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call(needing: .operations) { try await $0.rollBackStack(request, options: options) }
+  }
+
   /// - Throws: `notFound` when it has none.
   package func services(ofStack name: String, _ options: CallOptions) async throws -> [Warren_V1_Service] {
     let services = try await allServices(options).filter { $0.stack == name }

@@ -22,6 +22,7 @@ extension ClusterSecret {
     meta = Meta(wire: wire.meta)
     labels = wire.labels
     version = wire.version
+    highestVersion = wire.highestVersion
     versionCreatedAt = Timestamp(wire: wire.versionCreatedAt)
     isMemoryOnly = wire.noOffline
     username = wire.username
@@ -37,6 +38,7 @@ extension ClusterSecret {
     message.name = name
     message.labels = labels
     message.version = version
+    message.highestVersion = highestVersion
     message.versionCreatedAt = versionCreatedAt.wire
     message.noOffline = isMemoryOnly
     message.username = username

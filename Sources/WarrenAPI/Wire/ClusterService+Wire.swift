@@ -13,6 +13,9 @@ extension ClusterService {
     imageDigests = wire.imageDigests
     virtualIP = IPv4Address(wire.virtualIp)
     for (slot, node) in wire.pins { pins[Int(slot)] = NodeID(node) }
+    awaitedJobs = wire.awaitedJobs.map {
+      AwaitedJob(revision: $0.revision, job: ServiceID($0.jobID), jobRevision: $0.jobRevision)
+    }
     unknown = UnknownFields(of: wire)
   }
 
@@ -29,6 +32,13 @@ extension ClusterService {
     message.imageDigests = imageDigests
     message.virtualIp = virtualIP?.description ?? ""
     for (slot, node) in pins { message.pins[UInt32(clamping: slot)] = node.rawValue }
+    message.awaitedJobs = awaitedJobs.map { awaited in
+      .with {
+        $0.revision = awaited.revision
+        $0.jobID = awaited.job.rawValue
+        $0.jobRevision = awaited.jobRevision
+      }
+    }
     message.restore(unknown)
     return message
   }

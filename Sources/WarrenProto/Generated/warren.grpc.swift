@@ -196,6 +196,110 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "GetStack" metadata.
+        package enum GetStack: Sendable {
+            /// Request type for "GetStack".
+            package typealias Input = Warren_V1_GetStackRequest
+            /// Response type for "GetStack".
+            package typealias Output = Warren_V1_GetStackResponse
+            /// Descriptor for "GetStack".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetStack",
+                type: .unary
+            )
+        }
+        /// Namespace for "RollBackStack" metadata.
+        package enum RollBackStack: Sendable {
+            /// Request type for "RollBackStack".
+            package typealias Input = Warren_V1_RollBackStackRequest
+            /// Response type for "RollBackStack".
+            package typealias Output = Warren_V1_RollBackStackResponse
+            /// Descriptor for "RollBackStack".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RollBackStack",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteStacks" metadata.
+        package enum DeleteStacks: Sendable {
+            /// Request type for "DeleteStacks".
+            package typealias Input = Warren_V1_DeleteStacksRequest
+            /// Response type for "DeleteStacks".
+            package typealias Output = Warren_V1_DeleteStacksResponse
+            /// Descriptor for "DeleteStacks".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DeleteStacks",
+                type: .unary
+            )
+        }
+        /// Namespace for "StartVolumeMove" metadata.
+        package enum StartVolumeMove: Sendable {
+            /// Request type for "StartVolumeMove".
+            package typealias Input = Warren_V1_StartVolumeMoveRequest
+            /// Response type for "StartVolumeMove".
+            package typealias Output = Warren_V1_StartVolumeMoveResponse
+            /// Descriptor for "StartVolumeMove".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartVolumeMove",
+                type: .unary
+            )
+        }
+        /// Namespace for "StartDrain" metadata.
+        package enum StartDrain: Sendable {
+            /// Request type for "StartDrain".
+            package typealias Input = Warren_V1_StartDrainRequest
+            /// Response type for "StartDrain".
+            package typealias Output = Warren_V1_StartDrainResponse
+            /// Descriptor for "StartDrain".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartDrain",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetOperation" metadata.
+        package enum GetOperation: Sendable {
+            /// Request type for "GetOperation".
+            package typealias Input = Warren_V1_GetOperationRequest
+            /// Response type for "GetOperation".
+            package typealias Output = Warren_V1_GetOperationResponse
+            /// Descriptor for "GetOperation".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetOperation",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListOperations" metadata.
+        package enum ListOperations: Sendable {
+            /// Request type for "ListOperations".
+            package typealias Input = Warren_V1_ListOperationsRequest
+            /// Response type for "ListOperations".
+            package typealias Output = Warren_V1_ListOperationsResponse
+            /// Descriptor for "ListOperations".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListOperations",
+                type: .unary
+            )
+        }
+        /// Namespace for "CancelOperation" metadata.
+        package enum CancelOperation: Sendable {
+            /// Request type for "CancelOperation".
+            package typealias Input = Warren_V1_CancelOperationRequest
+            /// Response type for "CancelOperation".
+            package typealias Output = Warren_V1_CancelOperationResponse
+            /// Descriptor for "CancelOperation".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CancelOperation",
+                type: .unary
+            )
+        }
         /// Namespace for "ListTasks" metadata.
         package enum ListTasks: Sendable {
             /// Request type for "ListTasks".
@@ -705,6 +809,14 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetService.descriptor,
             ListServices.descriptor,
             ServiceLogs.descriptor,
+            GetStack.descriptor,
+            RollBackStack.descriptor,
+            DeleteStacks.descriptor,
+            StartVolumeMove.descriptor,
+            StartDrain.descriptor,
+            GetOperation.descriptor,
+            ListOperations.descriptor,
+            CancelOperation.descriptor,
             ListTasks.descriptor,
             GetTask.descriptor,
             WatchTasks.descriptor,
@@ -974,6 +1086,139 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ServiceLogsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LogEntry>
+
+        /// Handle the "GetStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetStackRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetStackResponse` messages.
+        func getStack(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackResponse>
+
+        /// Handle the "RollBackStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RollBackStackRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_RollBackStackResponse` messages.
+        func rollBackStack(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RollBackStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse>
+
+        /// Handle the "DeleteStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > A call that starts one returns the unfinished one for the same object, if there is one.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DeleteStacksRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DeleteStacksResponse` messages.
+        func deleteStacks(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteStacksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteStacksResponse>
+
+        /// Handle the "StartVolumeMove" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartVolumeMoveRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartVolumeMoveResponse` messages.
+        func startVolumeMove(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartVolumeMoveRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse>
+
+        /// Handle the "StartDrain" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartDrainRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartDrainResponse` messages.
+        func startDrain(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartDrainRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartDrainResponse>
+
+        /// Handle the "GetOperation" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetOperationRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetOperationResponse` messages.
+        func getOperation(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetOperationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetOperationResponse>
+
+        /// Handle the "ListOperations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListOperationsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListOperationsResponse` messages.
+        func listOperations(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListOperationsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListOperationsResponse>
+
+        /// Handle the "CancelOperation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CancelOperationRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CancelOperationResponse` messages.
+        func cancelOperation(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CancelOperationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CancelOperationResponse>
 
         /// Handle the "ListTasks" method.
         ///
@@ -1775,6 +2020,139 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LogEntry>
 
+        /// Handle the "GetStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetStackResponse` message.
+        func getStack(
+            request: GRPCCore.ServerRequest<Warren_V1_GetStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackResponse>
+
+        /// Handle the "RollBackStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RollBackStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_RollBackStackResponse` message.
+        func rollBackStack(
+            request: GRPCCore.ServerRequest<Warren_V1_RollBackStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>
+
+        /// Handle the "DeleteStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > A call that starts one returns the unfinished one for the same object, if there is one.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteStacksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DeleteStacksResponse` message.
+        func deleteStacks(
+            request: GRPCCore.ServerRequest<Warren_V1_DeleteStacksRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteStacksResponse>
+
+        /// Handle the "StartVolumeMove" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartVolumeMoveRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartVolumeMoveResponse` message.
+        func startVolumeMove(
+            request: GRPCCore.ServerRequest<Warren_V1_StartVolumeMoveRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>
+
+        /// Handle the "StartDrain" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrainRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartDrainResponse` message.
+        func startDrain(
+            request: GRPCCore.ServerRequest<Warren_V1_StartDrainRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartDrainResponse>
+
+        /// Handle the "GetOperation" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetOperationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetOperationResponse` message.
+        func getOperation(
+            request: GRPCCore.ServerRequest<Warren_V1_GetOperationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetOperationResponse>
+
+        /// Handle the "ListOperations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListOperationsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListOperationsResponse` message.
+        func listOperations(
+            request: GRPCCore.ServerRequest<Warren_V1_ListOperationsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListOperationsResponse>
+
+        /// Handle the "CancelOperation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CancelOperationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_CancelOperationResponse` message.
+        func cancelOperation(
+            request: GRPCCore.ServerRequest<Warren_V1_CancelOperationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_CancelOperationResponse>
+
         /// Handle the "ListTasks" method.
         ///
         /// > Source IDL Documentation:
@@ -2574,6 +2952,139 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "GetStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetStackResponse` to respond with.
+        func getStack(
+            request: Warren_V1_GetStackRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetStackResponse
+
+        /// Handle the "RollBackStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RollBackStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_RollBackStackResponse` to respond with.
+        func rollBackStack(
+            request: Warren_V1_RollBackStackRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_RollBackStackResponse
+
+        /// Handle the "DeleteStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > A call that starts one returns the unfinished one for the same object, if there is one.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DeleteStacksRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DeleteStacksResponse` to respond with.
+        func deleteStacks(
+            request: Warren_V1_DeleteStacksRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DeleteStacksResponse
+
+        /// Handle the "StartVolumeMove" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartVolumeMoveRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartVolumeMoveResponse` to respond with.
+        func startVolumeMove(
+            request: Warren_V1_StartVolumeMoveRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartVolumeMoveResponse
+
+        /// Handle the "StartDrain" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartDrainRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartDrainResponse` to respond with.
+        func startDrain(
+            request: Warren_V1_StartDrainRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartDrainResponse
+
+        /// Handle the "GetOperation" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetOperationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetOperationResponse` to respond with.
+        func getOperation(
+            request: Warren_V1_GetOperationRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetOperationResponse
+
+        /// Handle the "ListOperations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListOperationsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListOperationsResponse` to respond with.
+        func listOperations(
+            request: Warren_V1_ListOperationsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListOperationsResponse
+
+        /// Handle the "CancelOperation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CancelOperationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_CancelOperationResponse` to respond with.
+        func cancelOperation(
+            request: Warren_V1_CancelOperationRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_CancelOperationResponse
+
         /// Handle the "ListTasks" method.
         ///
         /// > Source IDL Documentation:
@@ -3317,6 +3828,94 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetStack.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStackRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackResponse>(),
+            handler: { request, context in
+                try await self.getStack(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RollBackStack.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RollBackStackRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RollBackStackResponse>(),
+            handler: { request, context in
+                try await self.rollBackStack(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DeleteStacks.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteStacksRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteStacksResponse>(),
+            handler: { request, context in
+                try await self.deleteStacks(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartVolumeMove.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartVolumeMoveRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartVolumeMoveResponse>(),
+            handler: { request, context in
+                try await self.startVolumeMove(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartDrain.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartDrainRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartDrainResponse>(),
+            handler: { request, context in
+                try await self.startDrain(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetOperation.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetOperationRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetOperationResponse>(),
+            handler: { request, context in
+                try await self.getOperation(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListOperations.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListOperationsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListOperationsResponse>(),
+            handler: { request, context in
+                try await self.listOperations(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CancelOperation.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CancelOperationRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CancelOperationResponse>(),
+            handler: { request, context in
+                try await self.cancelOperation(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ListTasks.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListTasksRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListTasksResponse>(),
@@ -3881,6 +4480,94 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
             context: context
         )
         return response
+    }
+
+    package func getStack(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackResponse> {
+        let response = try await self.getStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func rollBackStack(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RollBackStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RollBackStackResponse> {
+        let response = try await self.rollBackStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deleteStacks(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteStacksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteStacksResponse> {
+        let response = try await self.deleteStacks(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startVolumeMove(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartVolumeMoveRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse> {
+        let response = try await self.startVolumeMove(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startDrain(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartDrainRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartDrainResponse> {
+        let response = try await self.startDrain(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getOperation(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetOperationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetOperationResponse> {
+        let response = try await self.getOperation(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listOperations(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListOperationsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListOperationsResponse> {
+        let response = try await self.listOperations(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func cancelOperation(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CancelOperationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CancelOperationResponse> {
+        let response = try await self.cancelOperation(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
     }
 
     package func listTasks(
@@ -4464,6 +5151,110 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
                 )
                 return [:]
             }
+        )
+    }
+
+    package func getStack(
+        request: GRPCCore.ServerRequest<Warren_V1_GetStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetStackResponse>(
+            message: try await self.getStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func rollBackStack(
+        request: GRPCCore.ServerRequest<Warren_V1_RollBackStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_RollBackStackResponse>(
+            message: try await self.rollBackStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deleteStacks(
+        request: GRPCCore.ServerRequest<Warren_V1_DeleteStacksRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteStacksResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DeleteStacksResponse>(
+            message: try await self.deleteStacks(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startVolumeMove(
+        request: GRPCCore.ServerRequest<Warren_V1_StartVolumeMoveRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>(
+            message: try await self.startVolumeMove(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startDrain(
+        request: GRPCCore.ServerRequest<Warren_V1_StartDrainRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartDrainResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartDrainResponse>(
+            message: try await self.startDrain(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getOperation(
+        request: GRPCCore.ServerRequest<Warren_V1_GetOperationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetOperationResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetOperationResponse>(
+            message: try await self.getOperation(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listOperations(
+        request: GRPCCore.ServerRequest<Warren_V1_ListOperationsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListOperationsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListOperationsResponse>(
+            message: try await self.listOperations(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func cancelOperation(
+        request: GRPCCore.ServerRequest<Warren_V1_CancelOperationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_CancelOperationResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_CancelOperationResponse>(
+            message: try await self.cancelOperation(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
         )
     }
 
@@ -5272,6 +6063,179 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_LogEntry>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_LogEntry>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStackResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RollBackStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RollBackStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RollBackStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RollBackStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func rollBackStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RollBackStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RollBackStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RollBackStackResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > A call that starts one returns the unfinished one for the same object, if there is one.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteStacksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteStacksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteStacksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteStacks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteStacksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteStacksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteStacksResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteStacksResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartVolumeMove" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartVolumeMoveRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartVolumeMoveRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartVolumeMoveResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startVolumeMove<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartVolumeMoveRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartVolumeMoveRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartVolumeMoveResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartDrain" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrainRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartDrainRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartDrainResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startDrain<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartDrainRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartDrainRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartDrainResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrainResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetOperation" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetOperationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetOperationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetOperationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getOperation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetOperationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetOperationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetOperationResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetOperationResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListOperations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListOperationsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListOperationsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListOperationsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listOperations<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListOperationsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListOperationsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListOperationsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListOperationsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CancelOperation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CancelOperationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CancelOperationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CancelOperationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func cancelOperation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CancelOperationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CancelOperationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CancelOperationResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CancelOperationResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListTasks" method.
@@ -6471,6 +7435,267 @@ extension Warren_V1_WarrenAPI {
             try await self.client.serverStreaming(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ServiceLogs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stacks. ApplyServices deploys one. These need feature level 5.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStackResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RollBackStack" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RollBackStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RollBackStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RollBackStackResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func rollBackStack<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RollBackStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RollBackStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RollBackStackResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RollBackStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteStacks" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+        /// > A call that starts one returns the unfinished one for the same object, if there is one.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteStacksRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteStacksRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteStacksResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deleteStacks<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteStacksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteStacksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteStacksResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteStacksResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DeleteStacks.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartVolumeMove" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartVolumeMoveRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartVolumeMoveRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartVolumeMoveResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startVolumeMove<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartVolumeMoveRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartVolumeMoveRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartVolumeMoveResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartVolumeMove.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartDrain" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrainRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartDrainRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartDrainResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startDrain<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartDrainRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartDrainRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartDrainResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrainResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartDrain.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetOperation" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetOperationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetOperationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetOperationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getOperation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetOperationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetOperationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetOperationResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetOperationResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetOperation.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListOperations" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListOperationsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListOperationsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListOperationsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listOperations<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListOperationsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListOperationsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListOperationsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListOperationsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListOperations.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CancelOperation" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CancelOperationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CancelOperationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CancelOperationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func cancelOperation<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CancelOperationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CancelOperationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CancelOperationResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CancelOperationResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CancelOperation.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -8007,6 +9232,227 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "GetStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stacks. ApplyServices deploys one. These need feature level 5.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStack<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getStack(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStackResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RollBackStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RollBackStackRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func rollBackStack<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RollBackStackRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.rollBackStack(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RollBackStackRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RollBackStackResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteStacks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+    /// > A call that starts one returns the unfinished one for the same object, if there is one.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DeleteStacksRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteStacks<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DeleteStacksRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteStacksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteStacks(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteStacksRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteStacksResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartVolumeMove" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartVolumeMoveRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startVolumeMove<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartVolumeMoveRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startVolumeMove(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartVolumeMoveRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartVolumeMoveResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartDrain" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartDrainRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startDrain<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartDrainRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrainResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startDrain(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartDrainRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartDrainResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetOperation" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetOperationRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getOperation<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetOperationRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetOperationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getOperation(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetOperationRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetOperationResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListOperations" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListOperationsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listOperations<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListOperationsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListOperationsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listOperations(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListOperationsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListOperationsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CancelOperation" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CancelOperationRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func cancelOperation<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CancelOperationRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CancelOperationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.cancelOperation(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CancelOperationRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CancelOperationResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListTasks" method.
     ///
     /// > Source IDL Documentation:
@@ -9391,6 +10837,259 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.serviceLogs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stacks. ApplyServices deploys one. These need feature level 5.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStack<Result>(
+        _ message: Warren_V1_GetStackRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetStackRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RollBackStack" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the services, secrets and configs to an earlier deploy, in one transaction.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func rollBackStack<Result>(
+        _ message: Warren_V1_RollBackStackRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RollBackStackResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RollBackStackRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.rollBackStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteStacks" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Operations: work that the leader carries out with no client connected. These need feature level 5.
+    /// > A call that starts one returns the unfinished one for the same object, if there is one.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteStacks<Result>(
+        _ message: Warren_V1_DeleteStacksRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteStacksResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DeleteStacksRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteStacks(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartVolumeMove" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startVolumeMove<Result>(
+        _ message: Warren_V1_StartVolumeMoveRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartVolumeMoveRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startVolumeMove(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartDrain" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Moves the node's volumes to other nodes, and then sets its availability to DRAIN.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startDrain<Result>(
+        _ message: Warren_V1_StartDrainRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrainResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartDrainRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startDrain(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetOperation" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getOperation<Result>(
+        _ message: Warren_V1_GetOperationRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetOperationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetOperationRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getOperation(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListOperations" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listOperations<Result>(
+        _ message: Warren_V1_ListOperationsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListOperationsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListOperationsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listOperations(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CancelOperation" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks the leader to undo the step that is under way. GetOperation shows when it has.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func cancelOperation<Result>(
+        _ message: Warren_V1_CancelOperationRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CancelOperationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CancelOperationRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.cancelOperation(
             request: request,
             options: options,
             onResponse: handleResponse

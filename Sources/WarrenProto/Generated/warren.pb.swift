@@ -796,6 +796,276 @@ package nonisolated enum Warren_V1_PeerPath: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case created // = 1
+  case updated // = 2
+  case deleted // = 3
+
+  /// it is deleted once no task uses it
+  case pruned // = 4
+  case kept // = 5
+  case moved // = 6
+
+  /// the file now calls it external
+  case disowned // = 7
+  case missingExternal // = 8
+  case unplaceable // = 9
+
+  /// the file no longer has this service
+  case orphaned // = 10
+
+  /// a directory could not be deleted from its node
+  case dataLeft // = 11
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .created
+    case 2: self = .updated
+    case 3: self = .deleted
+    case 4: self = .pruned
+    case 5: self = .kept
+    case 6: self = .moved
+    case 7: self = .disowned
+    case 8: self = .missingExternal
+    case 9: self = .unplaceable
+    case 10: self = .orphaned
+    case 11: self = .dataLeft
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .created: return 1
+    case .updated: return 2
+    case .deleted: return 3
+    case .pruned: return 4
+    case .kept: return 5
+    case .moved: return 6
+    case .disowned: return 7
+    case .missingExternal: return 8
+    case .unplaceable: return 9
+    case .orphaned: return 10
+    case .dataLeft: return 11
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_FindingKind] = [
+    .unspecified,
+    .created,
+    .updated,
+    .deleted,
+    .pruned,
+    .kept,
+    .moved,
+    .disowned,
+    .missingExternal,
+    .unplaceable,
+    .orphaned,
+    .dataLeft,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_Severity: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case info // = 1
+  case warning // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .info
+    case 2: self = .warning
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .info: return 1
+    case .warning: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_Severity] = [
+    .unspecified,
+    .info,
+    .warning,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case moveVolume // = 1
+  case drainNode // = 2
+
+  /// keeps the volume's users stopped while ExportVolume calls read it
+  case exportVolume // = 3
+  case deleteStack // = 4
+  case pruneStack // = 5
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .moveVolume
+    case 2: self = .drainNode
+    case 3: self = .exportVolume
+    case 4: self = .deleteStack
+    case 5: self = .pruneStack
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .moveVolume: return 1
+    case .drainNode: return 2
+    case .exportVolume: return 3
+    case .deleteStack: return 4
+    case .pruneStack: return 5
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_OperationKind] = [
+    .unspecified,
+    .moveVolume,
+    .drainNode,
+    .exportVolume,
+    .deleteStack,
+    .pruneStack,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_OperationState: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case running // = 1
+  case cancelling // = 2
+  case succeeded // = 3
+  case failed // = 4
+  case cancelled // = 5
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .running
+    case 2: self = .cancelling
+    case 3: self = .succeeded
+    case 4: self = .failed
+    case 5: self = .cancelled
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .running: return 1
+    case .cancelling: return 2
+    case .succeeded: return 3
+    case .failed: return 4
+    case .cancelled: return 5
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_OperationState] = [
+    .unspecified,
+    .running,
+    .cancelling,
+    .succeeded,
+    .failed,
+    .cancelled,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_OperationStep: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case waiting // = 1
+  case stopping // = 2
+  case copying // = 3
+
+  /// its effect is committed and cannot be cancelled
+  case cleaningUp // = 4
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .waiting
+    case 2: self = .stopping
+    case 3: self = .copying
+    case 4: self = .cleaningUp
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .waiting: return 1
+    case .stopping: return 2
+    case .copying: return 3
+    case .cleaningUp: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_OperationStep] = [
+    .unspecified,
+    .waiting,
+    .stopping,
+    .copying,
+    .cleaningUp,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -813,6 +1083,9 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case config // = 10
   case registry // = 11
   case network // = 12
+  case stack // = 13
+  case stackDeploy // = 14
+  case operation // = 15
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -834,6 +1107,9 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 10: self = .config
     case 11: self = .registry
     case 12: self = .network
+    case 13: self = .stack
+    case 14: self = .stackDeploy
+    case 15: self = .operation
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -853,6 +1129,9 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .config: return 10
     case .registry: return 11
     case .network: return 12
+    case .stack: return 13
+    case .stackDeploy: return 14
+    case .operation: return 15
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -872,6 +1151,9 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .config,
     .registry,
     .network,
+    .stack,
+    .stackDeploy,
+    .operation,
   ]
 
 }
@@ -1496,11 +1778,34 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._pins = newValue}
   }
 
+  /// The runs of jobs that its revisions still wait for. Needs feature level 5.
+  package var awaitedJobs: [Warren_V1_AwaitedJob] {
+    get {_storage._awaitedJobs}
+    set {_uniqueStorage()._awaitedJobs = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A revision of a service starts no task until this revision of the job has completed.
+package nonisolated struct Warren_V1_AwaitedJob: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var revision: UInt64 = 0
+
+  package var jobID: String = String()
+
+  package var jobRevision: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_ServiceRevision: Sendable {
@@ -3003,6 +3308,12 @@ package nonisolated struct Warren_V1_Secret: @unchecked Sendable {
     set {_uniqueStorage()._services = newValue}
   }
 
+  /// The highest version that it had, once a stack's rollback has returned to a lower one. Needs feature level 5.
+  package var highestVersion: UInt64 {
+    get {_storage._highestVersion}
+    set {_uniqueStorage()._highestVersion = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3313,6 +3624,300 @@ package nonisolated struct Warren_V1_VolumeBinding: Sendable {
   package init() {}
 }
 
+/// The objects that one Compose project has deployed.
+package nonisolated struct Warren_V1_Stack: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var meta: Warren_V1_Meta {
+    get {_meta ?? Warren_V1_Meta()}
+    set {_meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {self._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {self._meta = nil}
+
+  /// deleted with it
+  package var members: [Warren_V1_ObjectName] = []
+
+  /// used by its services, and never changed or deleted by it
+  package var borrowed: [Warren_V1_ObjectName] = []
+
+  /// the numbers of those that are kept; the current one is last
+  package var deploys: [UInt64] = []
+
+  package var deleting: Bool = false
+
+  /// By image name: the digest that a pruned service ran, for a rollback that creates it again.
+  package var prunedImages: Dictionary<String,String> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _meta: Warren_V1_Meta? = nil
+}
+
+package nonisolated struct Warren_V1_ObjectName: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: Warren_V1_ObjectKind = .unspecified
+
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// What a stack consisted of after one deploy.
+package nonisolated struct Warren_V1_StackDeploy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var stack: String = String()
+
+  package var number: UInt64 = 0
+
+  package var meta: Warren_V1_Meta {
+    get {_meta ?? Warren_V1_Meta()}
+    set {_meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {self._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {self._meta = nil}
+
+  /// where a rollback from it leads; 0 = nowhere
+  package var previous: UInt64 = 0
+
+  /// the deploy that it returned to, if it is a rollback
+  package var restores: UInt64 = 0
+
+  /// it was read from labels
+  package var adopted: Bool = false
+
+  /// what differs from the deploy before
+  package var changes: [Warren_V1_ObjectName] = []
+
+  /// by service name
+  package var images: Dictionary<String,String> = [:]
+
+  /// Stored only. `services` is empty if the specs were too large to keep.
+  package var services: [Warren_V1_ServiceSpec] = []
+
+  package var networks: [Warren_V1_Network] = []
+
+  package var secrets: [Warren_V1_Secret] = []
+
+  package var volumes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _meta: Warren_V1_Meta? = nil
+}
+
+/// One statement of a plan, or of an operation's result. Programs read the kind, never the text.
+package nonisolated struct Warren_V1_Finding: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: Warren_V1_FindingKind = .unspecified
+
+  /// follows from the kind
+  package var severity: Warren_V1_Severity = .unspecified
+
+  package var object: Warren_V1_ObjectName {
+    get {_object ?? Warren_V1_ObjectName()}
+    set {_object = newValue}
+  }
+  /// Returns true if `object` has been explicitly set.
+  package var hasObject: Bool {self._object != nil}
+  /// Clears the value of `object`. Subsequent reads from it will return its default value.
+  package mutating func clearObject() {self._object = nil}
+
+  package var nodeID: String = String()
+
+  /// in the file, if the request gave it
+  package var position: String = String()
+
+  package var text: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _object: Warren_V1_ObjectName? = nil
+}
+
+package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  package var kind: Warren_V1_OperationKind {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  /// the name of its volume, node or stack
+  package var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
+
+  package var state: Warren_V1_OperationState {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
+
+  package var step: Warren_V1_OperationStep {
+    get {_storage._step}
+    set {_uniqueStorage()._step = newValue}
+  }
+
+  /// what it has done and left so far
+  package var findings: [Warren_V1_Finding] {
+    get {_storage._findings}
+    set {_uniqueStorage()._findings = newValue}
+  }
+
+  /// as in ErrorDetail
+  package var errorCode: String {
+    get {_storage._errorCode}
+    set {_uniqueStorage()._errorCode = newValue}
+  }
+
+  package var error: String {
+    get {_storage._error}
+    set {_uniqueStorage()._error = newValue}
+  }
+
+  /// Of moves and drains.
+  package var requestedNodeID: String {
+    get {_storage._requestedNodeID}
+    set {_uniqueStorage()._requestedNodeID = newValue}
+  }
+
+  /// of the current or last copy
+  package var targetNodeID: String {
+    get {_storage._targetNodeID}
+    set {_uniqueStorage()._targetNodeID = newValue}
+  }
+
+  /// of the current or last copy
+  package var volumes: [String] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
+
+  /// at that copy
+  package var attempts: UInt32 {
+    get {_storage._attempts}
+    set {_uniqueStorage()._attempts = newValue}
+  }
+
+  package var drainGrace: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._drainGrace ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._drainGrace = newValue}
+  }
+  /// Returns true if `drainGrace` has been explicitly set.
+  package var hasDrainGrace: Bool {_storage._drainGrace != nil}
+  /// Clears the value of `drainGrace`. Subsequent reads from it will return its default value.
+  package mutating func clearDrainGrace() {_uniqueStorage()._drainGrace = nil}
+
+  /// Of stacks.
+  package var serviceIds: [String] {
+    get {_storage._serviceIds}
+    set {_uniqueStorage()._serviceIds = newValue}
+  }
+
+  package var pruned: [Warren_V1_ObjectName] {
+    get {_storage._pruned}
+    set {_uniqueStorage()._pruned = newValue}
+  }
+
+  package var deletesVolumes: Bool {
+    get {_storage._deletesVolumes}
+    set {_uniqueStorage()._deletesVolumes = newValue}
+  }
+
+  /// being written
+  package var copies: [Warren_V1_DataLocation] {
+    get {_storage._copies}
+    set {_uniqueStorage()._copies = newValue}
+  }
+
+  /// to be deleted
+  package var garbage: [Warren_V1_DataLocation] {
+    get {_storage._garbage}
+    set {_uniqueStorage()._garbage = newValue}
+  }
+
+  /// In answers of the API only, never stored.
+  package var progress: String {
+    get {_storage._progress}
+    set {_uniqueStorage()._progress = newValue}
+  }
+
+  package var doneBytes: Int64 {
+    get {_storage._doneBytes}
+    set {_uniqueStorage()._doneBytes = newValue}
+  }
+
+  package var totalBytes: Int64 {
+    get {_storage._totalBytes}
+    set {_uniqueStorage()._totalBytes = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A volume's directory on a node.
+package nonisolated struct Warren_V1_DataLocation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String = String()
+
+  package var dataID: String = String()
+
+  package var volume: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 /// The outcome of a request that carried an id, kept so that a retry is answered and not executed again.
 package nonisolated struct Warren_V1_RequestRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -3379,111 +3984,141 @@ package nonisolated struct Warren_V1_StoreCommand: Sendable {
   fileprivate var _proposedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-package nonisolated struct Warren_V1_StoreChange: Sendable {
+package nonisolated struct Warren_V1_StoreChange: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Version the object must still have: 0 = must not exist. Mismatch rejects the whole command.
-  package var expectedVersion: UInt64 = 0
+  package var expectedVersion: UInt64 {
+    get {_storage._expectedVersion}
+    set {_uniqueStorage()._expectedVersion = newValue}
+  }
 
-  package var change: Warren_V1_StoreChange.OneOf_Change? = nil
+  package var change: OneOf_Change? {
+    get {return _storage._change}
+    set {_uniqueStorage()._change = newValue}
+  }
 
   package var cluster: Warren_V1_Cluster {
     get {
-      if case .cluster(let v)? = change {return v}
+      if case .cluster(let v)? = _storage._change {return v}
       return Warren_V1_Cluster()
     }
-    set {change = .cluster(newValue)}
+    set {_uniqueStorage()._change = .cluster(newValue)}
   }
 
   package var node: Warren_V1_Node {
     get {
-      if case .node(let v)? = change {return v}
+      if case .node(let v)? = _storage._change {return v}
       return Warren_V1_Node()
     }
-    set {change = .node(newValue)}
+    set {_uniqueStorage()._change = .node(newValue)}
   }
 
   package var service: Warren_V1_Service {
     get {
-      if case .service(let v)? = change {return v}
+      if case .service(let v)? = _storage._change {return v}
       return Warren_V1_Service()
     }
-    set {change = .service(newValue)}
+    set {_uniqueStorage()._change = .service(newValue)}
   }
 
   package var task: Warren_V1_Task {
     get {
-      if case .task(let v)? = change {return v}
+      if case .task(let v)? = _storage._change {return v}
       return Warren_V1_Task()
     }
-    set {change = .task(newValue)}
+    set {_uniqueStorage()._change = .task(newValue)}
   }
 
   package var token: Warren_V1_JoinToken {
     get {
-      if case .token(let v)? = change {return v}
+      if case .token(let v)? = _storage._change {return v}
       return Warren_V1_JoinToken()
     }
-    set {change = .token(newValue)}
+    set {_uniqueStorage()._change = .token(newValue)}
   }
 
   package var secret: Warren_V1_Secret {
     get {
-      if case .secret(let v)? = change {return v}
+      if case .secret(let v)? = _storage._change {return v}
       return Warren_V1_Secret()
     }
-    set {change = .secret(newValue)}
+    set {_uniqueStorage()._change = .secret(newValue)}
   }
 
   package var volume: Warren_V1_Volume {
     get {
-      if case .volume(let v)? = change {return v}
+      if case .volume(let v)? = _storage._change {return v}
       return Warren_V1_Volume()
     }
-    set {change = .volume(newValue)}
+    set {_uniqueStorage()._change = .volume(newValue)}
   }
 
   package var request: Warren_V1_RequestRecord {
     get {
-      if case .request(let v)? = change {return v}
+      if case .request(let v)? = _storage._change {return v}
       return Warren_V1_RequestRecord()
     }
-    set {change = .request(newValue)}
+    set {_uniqueStorage()._change = .request(newValue)}
   }
 
   package var remove: Warren_V1_ObjectReference {
     get {
-      if case .remove(let v)? = change {return v}
+      if case .remove(let v)? = _storage._change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {change = .remove(newValue)}
+    set {_uniqueStorage()._change = .remove(newValue)}
   }
 
   /// Changes nothing: only checks that the object still has the expected version.
   package var check: Warren_V1_ObjectReference {
     get {
-      if case .check(let v)? = change {return v}
+      if case .check(let v)? = _storage._change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {change = .check(newValue)}
+    set {_uniqueStorage()._change = .check(newValue)}
   }
 
   package var secretValue: Warren_V1_SecretValue {
     get {
-      if case .secretValue(let v)? = change {return v}
+      if case .secretValue(let v)? = _storage._change {return v}
       return Warren_V1_SecretValue()
     }
-    set {change = .secretValue(newValue)}
+    set {_uniqueStorage()._change = .secretValue(newValue)}
   }
 
   package var network: Warren_V1_Network {
     get {
-      if case .network(let v)? = change {return v}
+      if case .network(let v)? = _storage._change {return v}
       return Warren_V1_Network()
     }
-    set {change = .network(newValue)}
+    set {_uniqueStorage()._change = .network(newValue)}
+  }
+
+  package var stack: Warren_V1_Stack {
+    get {
+      if case .stack(let v)? = _storage._change {return v}
+      return Warren_V1_Stack()
+    }
+    set {_uniqueStorage()._change = .stack(newValue)}
+  }
+
+  package var stackDeploy: Warren_V1_StackDeploy {
+    get {
+      if case .stackDeploy(let v)? = _storage._change {return v}
+      return Warren_V1_StackDeploy()
+    }
+    set {_uniqueStorage()._change = .stackDeploy(newValue)}
+  }
+
+  package var operation: Warren_V1_Operation {
+    get {
+      if case .operation(let v)? = _storage._change {return v}
+      return Warren_V1_Operation()
+    }
+    set {_uniqueStorage()._change = .operation(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3502,10 +4137,15 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case check(Warren_V1_ObjectReference)
     case secretValue(Warren_V1_SecretValue)
     case network(Warren_V1_Network)
+    case stack(Warren_V1_Stack)
+    case stackDeploy(Warren_V1_StackDeploy)
+    case operation(Warren_V1_Operation)
 
   }
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_ObjectReference: Sendable {
@@ -3558,6 +4198,12 @@ package nonisolated struct Warren_V1_StoreSnapshot: Sendable {
   package var secretValues: [Warren_V1_SecretValue] = []
 
   package var networks: [Warren_V1_Network] = []
+
+  package var stacks: [Warren_V1_Stack] = []
+
+  package var stackDeploys: [Warren_V1_StackDeploy] = []
+
+  package var operations: [Warren_V1_Operation] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4001,6 +4647,13 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   /// Deletes the other services of the stack with this name.
   package var pruneStack: String = String()
 
+  /// The stack that this deploys; every service must carry its label. With prune_stack, an operation then also deletes
+  /// the networks, secrets and configs that the request does not have.
+  package var stack: String = String()
+
+  /// Services that the file has, but whose profiles are not selected. They are not reported as orphaned.
+  package var inactiveServices: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4037,6 +4690,9 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// that it was decided on; 0 = there is none of this name
   package var version: UInt64 = 0
 
+  /// in its file, for findings
+  package var position: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4061,9 +4717,326 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// that the services would use, on the nodes that they would be on
   package var volumes: [Warren_V1_Volume] = []
 
+  /// absent in the answer to a repeated request
+  package var findings: [Warren_V1_Finding] = []
+
+  /// that prunes
+  package var operationID: String = String()
+
+  /// of the stack: where a rollback would lead; 0 = nowhere
+  package var previousDeploy: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+package nonisolated struct Warren_V1_GetStackRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_GetStackResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var stack: Warren_V1_Stack {
+    get {_stack ?? Warren_V1_Stack()}
+    set {_stack = newValue}
+  }
+  /// Returns true if `stack` has been explicitly set.
+  package var hasStack: Bool {self._stack != nil}
+  /// Clears the value of `stack`. Subsequent reads from it will return its default value.
+  package mutating func clearStack() {self._stack = nil}
+
+  /// newest first
+  package var deploys: [Warren_V1_StackDeploy] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _stack: Warren_V1_Stack? = nil
+}
+
+package nonisolated struct Warren_V1_RollBackStackRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// a deploy; 0 = the previous one
+  package var to: UInt64 = 0
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RollBackStackResponse: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var services: [Warren_V1_Service] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
+
+  /// absent in the answer to a repeated request
+  package var findings: [Warren_V1_Finding] {
+    get {_storage._findings}
+    set {_uniqueStorage()._findings = newValue}
+  }
+
+  /// that deletes what the earlier deploy did not have
+  package var operationID: String {
+    get {_storage._operationID}
+    set {_uniqueStorage()._operationID = newValue}
+  }
+
+  /// the stack's current one
+  package var deploy: Warren_V1_StackDeploy {
+    get {_storage._deploy ?? Warren_V1_StackDeploy()}
+    set {_uniqueStorage()._deploy = newValue}
+  }
+  /// Returns true if `deploy` has been explicitly set.
+  package var hasDeploy: Bool {_storage._deploy != nil}
+  /// Clears the value of `deploy`. Subsequent reads from it will return its default value.
+  package mutating func clearDeploy() {_uniqueStorage()._deploy = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var names: [String] = []
+
+  /// with their data
+  package var volumes: Bool = false
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeleteStacksResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operations: [Warren_V1_Operation] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_StartVolumeMoveRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// id or name
+  package var id: String = String()
+
+  /// empty = the fitting node with the fewest tasks
+  package var nodeID: String = String()
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_StartVolumeMoveResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_StartDrainRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String = String()
+
+  /// as in UpdateNodeRequest; it counts from the end of the moves
+  package var drainGrace: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_drainGrace ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_drainGrace = newValue}
+  }
+  /// Returns true if `drainGrace` has been explicitly set.
+  package var hasDrainGrace: Bool {self._drainGrace != nil}
+  /// Clears the value of `drainGrace`. Subsequent reads from it will return its default value.
+  package mutating func clearDrainGrace() {self._drainGrace = nil}
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _drainGrace: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_StartDrainResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_GetOperationRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_GetOperationResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_ListOperationsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var page: Warren_V1_Page {
+    get {_page ?? Warren_V1_Page()}
+    set {_page = newValue}
+  }
+  /// Returns true if `page` has been explicitly set.
+  package var hasPage: Bool {self._page != nil}
+  /// Clears the value of `page`. Subsequent reads from it will return its default value.
+  package mutating func clearPage() {self._page = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _page: Warren_V1_Page? = nil
+}
+
+package nonisolated struct Warren_V1_ListOperationsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operations: [Warren_V1_Operation] = []
+
+  package var nextPageToken: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_CancelOperationRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_CancelOperationResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
 }
 
 package nonisolated struct Warren_V1_DeleteServiceRequest: Sendable {
@@ -6299,8 +7272,28 @@ nonisolated extension Warren_V1_PeerPath: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PEER_PATH_UNSPECIFIED\0\u{1}PEER_PATH_DIRECT\0\u{1}PEER_PATH_RELAYED\0\u{1}PEER_PATH_UNREACHABLE\0\u{1}PEER_PATH_IDLE\0")
 }
 
+nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0")
+}
+
+nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SEVERITY_UNSPECIFIED\0\u{1}SEVERITY_INFO\0\u{1}SEVERITY_WARNING\0")
+}
+
+nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0")
+}
+
+nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_STATE_UNSPECIFIED\0\u{1}OPERATION_STATE_RUNNING\0\u{1}OPERATION_STATE_CANCELLING\0\u{1}OPERATION_STATE_SUCCEEDED\0\u{1}OPERATION_STATE_FAILED\0\u{1}OPERATION_STATE_CANCELLED\0")
+}
+
+nonisolated extension Warren_V1_OperationStep: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_STEP_UNSPECIFIED\0\u{1}OPERATION_STEP_WAITING\0\u{1}OPERATION_STEP_STOPPING\0\u{1}OPERATION_STEP_COPYING\0\u{1}OPERATION_STEP_CLEANING_UP\0")
+}
+
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -7025,7 +8018,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -7041,6 +8034,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _imageDigests: Dictionary<UInt64,String> = [:]
     var _virtualIp: String = String()
     var _pins: Dictionary<UInt32,String> = [:]
+    var _awaitedJobs: [Warren_V1_AwaitedJob] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7064,6 +8058,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _imageDigests = source._imageDigests
       _virtualIp = source._virtualIp
       _pins = source._pins
+      _awaitedJobs = source._awaitedJobs
     }
   }
 
@@ -7095,6 +8090,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 11: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt64,SwiftProtobuf.ProtobufString>.self, value: &_storage._imageDigests) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._virtualIp) }()
         case 13: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufString>.self, value: &_storage._pins) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._awaitedJobs) }()
         default: break
         }
       }
@@ -7146,6 +8142,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._pins.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufString>.self, value: _storage._pins, fieldNumber: 13)
       }
+      if !_storage._awaitedJobs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._awaitedJobs, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7168,10 +8167,51 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._imageDigests != rhs_storage._imageDigests {return false}
         if _storage._virtualIp != rhs_storage._virtualIp {return false}
         if _storage._pins != rhs_storage._pins {return false}
+        if _storage._awaitedJobs != rhs_storage._awaitedJobs {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AwaitedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AwaitedJob"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}job_id\0\u{3}job_revision\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.jobRevision) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.revision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 1)
+    }
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 2)
+    }
+    if self.jobRevision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.jobRevision, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AwaitedJob, rhs: Warren_V1_AwaitedJob) -> Bool {
+    if lhs.revision != rhs.revision {return false}
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.jobRevision != rhs.jobRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9437,7 +10477,7 @@ nonisolated extension Warren_V1_JoinToken: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Secret"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{3}sealed_data\0\u{1}kind\0\u{1}version\0\u{3}version_created_at\0\u{3}no_offline\0\u{1}username\0\u{1}bindings\0\u{1}services\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{3}sealed_data\0\u{1}kind\0\u{1}version\0\u{3}version_created_at\0\u{3}no_offline\0\u{1}username\0\u{1}bindings\0\u{1}services\0\u{3}highest_version\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -9452,6 +10492,7 @@ nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _username: String = String()
     var _bindings: UInt64 = 0
     var _services: [String] = []
+    var _highestVersion: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9474,6 +10515,7 @@ nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._Me
       _username = source._username
       _bindings = source._bindings
       _services = source._services
+      _highestVersion = source._highestVersion
     }
   }
 
@@ -9504,6 +10546,7 @@ nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._username) }()
         case 11: try { try decoder.decodeSingularUInt64Field(value: &_storage._bindings) }()
         case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._services) }()
+        case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._highestVersion) }()
         default: break
         }
       }
@@ -9552,6 +10595,9 @@ nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._services.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._services, fieldNumber: 12)
       }
+      if _storage._highestVersion != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._highestVersion, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9573,6 +10619,7 @@ nonisolated extension Warren_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._username != rhs_storage._username {return false}
         if _storage._bindings != rhs_storage._bindings {return false}
         if _storage._services != rhs_storage._services {return false}
+        if _storage._highestVersion != rhs_storage._highestVersion {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10109,6 +11156,510 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
   }
 }
 
+nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Stack"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.borrowed) }()
+      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.deploys) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.deleting) }()
+      case 7: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.prunedImages) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._meta {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.members.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 3)
+    }
+    if !self.borrowed.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.borrowed, fieldNumber: 4)
+    }
+    if !self.deploys.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.deploys, fieldNumber: 5)
+    }
+    if self.deleting != false {
+      try visitor.visitSingularBoolField(value: self.deleting, fieldNumber: 6)
+    }
+    if !self.prunedImages.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.prunedImages, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Stack, rhs: Warren_V1_Stack) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._meta != rhs._meta {return false}
+    if lhs.members != rhs.members {return false}
+    if lhs.borrowed != rhs.borrowed {return false}
+    if lhs.deploys != rhs.deploys {return false}
+    if lhs.deleting != rhs.deleting {return false}
+    if lhs.prunedImages != rhs.prunedImages {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ObjectName: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ObjectName"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ObjectName, rhs: Warren_V1_ObjectName) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.previous) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.restores) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.adopted) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.images) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 2)
+    }
+    try { if let v = self._meta {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.previous != 0 {
+      try visitor.visitSingularUInt64Field(value: self.previous, fieldNumber: 4)
+    }
+    if self.restores != 0 {
+      try visitor.visitSingularUInt64Field(value: self.restores, fieldNumber: 5)
+    }
+    if self.adopted != false {
+      try visitor.visitSingularBoolField(value: self.adopted, fieldNumber: 6)
+    }
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 7)
+    }
+    if !self.images.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.images, fieldNumber: 8)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 9)
+    }
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 10)
+    }
+    if !self.secrets.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 11)
+    }
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 12)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StackDeploy, rhs: Warren_V1_StackDeploy) -> Bool {
+    if lhs.stack != rhs.stack {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs._meta != rhs._meta {return false}
+    if lhs.previous != rhs.previous {return false}
+    if lhs.restores != rhs.restores {return false}
+    if lhs.adopted != rhs.adopted {return false}
+    if lhs.changes != rhs.changes {return false}
+    if lhs.images != rhs.images {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.networks != rhs.networks {return false}
+    if lhs.secrets != rhs.secrets {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Finding"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.severity) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._object) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.position) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 1)
+    }
+    if self.severity != .unspecified {
+      try visitor.visitSingularEnumField(value: self.severity, fieldNumber: 2)
+    }
+    try { if let v = self._object {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 4)
+    }
+    if !self.position.isEmpty {
+      try visitor.visitSingularStringField(value: self.position, fieldNumber: 5)
+    }
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Finding, rhs: Warren_V1_Finding) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.severity != rhs.severity {return false}
+    if lhs._object != rhs._object {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.position != rhs.position {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Operation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _kind: Warren_V1_OperationKind = .unspecified
+    var _subject: String = String()
+    var _state: Warren_V1_OperationState = .unspecified
+    var _step: Warren_V1_OperationStep = .unspecified
+    var _findings: [Warren_V1_Finding] = []
+    var _errorCode: String = String()
+    var _error: String = String()
+    var _requestedNodeID: String = String()
+    var _targetNodeID: String = String()
+    var _volumes: [String] = []
+    var _attempts: UInt32 = 0
+    var _drainGrace: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _serviceIds: [String] = []
+    var _pruned: [Warren_V1_ObjectName] = []
+    var _deletesVolumes: Bool = false
+    var _copies: [Warren_V1_DataLocation] = []
+    var _garbage: [Warren_V1_DataLocation] = []
+    var _progress: String = String()
+    var _doneBytes: Int64 = 0
+    var _totalBytes: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _meta = source._meta
+      _kind = source._kind
+      _subject = source._subject
+      _state = source._state
+      _step = source._step
+      _findings = source._findings
+      _errorCode = source._errorCode
+      _error = source._error
+      _requestedNodeID = source._requestedNodeID
+      _targetNodeID = source._targetNodeID
+      _volumes = source._volumes
+      _attempts = source._attempts
+      _drainGrace = source._drainGrace
+      _serviceIds = source._serviceIds
+      _pruned = source._pruned
+      _deletesVolumes = source._deletesVolumes
+      _copies = source._copies
+      _garbage = source._garbage
+      _progress = source._progress
+      _doneBytes = source._doneBytes
+      _totalBytes = source._totalBytes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeSingularEnumField(value: &_storage._kind) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
+        case 5: try { try decoder.decodeSingularEnumField(value: &_storage._state) }()
+        case 6: try { try decoder.decodeSingularEnumField(value: &_storage._step) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._findings) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._errorCode) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._error) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._requestedNodeID) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._targetNodeID) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
+        case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._attempts) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._drainGrace) }()
+        case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._serviceIds) }()
+        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._pruned) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._deletesVolumes) }()
+        case 18: try { try decoder.decodeRepeatedMessageField(value: &_storage._copies) }()
+        case 19: try { try decoder.decodeRepeatedMessageField(value: &_storage._garbage) }()
+        case 20: try { try decoder.decodeSingularStringField(value: &_storage._progress) }()
+        case 21: try { try decoder.decodeSingularInt64Field(value: &_storage._doneBytes) }()
+        case 22: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._kind != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._kind, fieldNumber: 3)
+      }
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 4)
+      }
+      if _storage._state != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._state, fieldNumber: 5)
+      }
+      if _storage._step != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._step, fieldNumber: 6)
+      }
+      if !_storage._findings.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._findings, fieldNumber: 7)
+      }
+      if !_storage._errorCode.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._errorCode, fieldNumber: 8)
+      }
+      if !_storage._error.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._error, fieldNumber: 9)
+      }
+      if !_storage._requestedNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestedNodeID, fieldNumber: 10)
+      }
+      if !_storage._targetNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._targetNodeID, fieldNumber: 11)
+      }
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._volumes, fieldNumber: 12)
+      }
+      if _storage._attempts != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._attempts, fieldNumber: 13)
+      }
+      try { if let v = _storage._drainGrace {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+      if !_storage._serviceIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._serviceIds, fieldNumber: 15)
+      }
+      if !_storage._pruned.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._pruned, fieldNumber: 16)
+      }
+      if _storage._deletesVolumes != false {
+        try visitor.visitSingularBoolField(value: _storage._deletesVolumes, fieldNumber: 17)
+      }
+      if !_storage._copies.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._copies, fieldNumber: 18)
+      }
+      if !_storage._garbage.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._garbage, fieldNumber: 19)
+      }
+      if !_storage._progress.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._progress, fieldNumber: 20)
+      }
+      if _storage._doneBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._doneBytes, fieldNumber: 21)
+      }
+      if _storage._totalBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._totalBytes, fieldNumber: 22)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Operation, rhs: Warren_V1_Operation) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._findings != rhs_storage._findings {return false}
+        if _storage._errorCode != rhs_storage._errorCode {return false}
+        if _storage._error != rhs_storage._error {return false}
+        if _storage._requestedNodeID != rhs_storage._requestedNodeID {return false}
+        if _storage._targetNodeID != rhs_storage._targetNodeID {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._attempts != rhs_storage._attempts {return false}
+        if _storage._drainGrace != rhs_storage._drainGrace {return false}
+        if _storage._serviceIds != rhs_storage._serviceIds {return false}
+        if _storage._pruned != rhs_storage._pruned {return false}
+        if _storage._deletesVolumes != rhs_storage._deletesVolumes {return false}
+        if _storage._copies != rhs_storage._copies {return false}
+        if _storage._garbage != rhs_storage._garbage {return false}
+        if _storage._progress != rhs_storage._progress {return false}
+        if _storage._doneBytes != rhs_storage._doneBytes {return false}
+        if _storage._totalBytes != rhs_storage._totalBytes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DataLocation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DataLocation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}data_id\0\u{1}volume\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.volume) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
+    }
+    if !self.dataID.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 2)
+    }
+    if !self.volume.isEmpty {
+      try visitor.visitSingularStringField(value: self.volume, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DataLocation, rhs: Warren_V1_DataLocation) -> Bool {
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.dataID != rhs.dataID {return false}
+    if lhs.volume != rhs.volume {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_RequestRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RequestRecord"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0\u{1}meta\0\u{1}method\0\u{3}object_id\0\u{3}previous_replicas\0")
@@ -10209,241 +11760,330 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0")
+
+  fileprivate class _StorageClass {
+    var _expectedVersion: UInt64 = 0
+    var _change: Warren_V1_StoreChange.OneOf_Change?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _expectedVersion = source._expectedVersion
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.expectedVersion) }()
-      case 2: try {
-        var v: Warren_V1_Cluster?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .cluster(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._expectedVersion) }()
+        case 2: try {
+          var v: Warren_V1_Cluster?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .cluster(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .cluster(v)
+          }
+        }()
+        case 3: try {
+          var v: Warren_V1_Node?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .node(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .node(v)
+          }
+        }()
+        case 4: try {
+          var v: Warren_V1_Service?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .service(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .service(v)
+          }
+        }()
+        case 5: try {
+          var v: Warren_V1_Task?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .task(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .task(v)
+          }
+        }()
+        case 6: try {
+          var v: Warren_V1_JoinToken?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .token(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .token(v)
+          }
+        }()
+        case 7: try {
+          var v: Warren_V1_Secret?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .secret(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .secret(v)
+          }
+        }()
+        case 8: try {
+          var v: Warren_V1_Volume?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .volume(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .volume(v)
+          }
+        }()
+        case 9: try {
+          var v: Warren_V1_RequestRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .request(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .request(v)
+          }
+        }()
+        case 10: try {
+          var v: Warren_V1_ObjectReference?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .remove(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .remove(v)
+          }
+        }()
+        case 11: try {
+          var v: Warren_V1_ObjectReference?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .check(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .check(v)
+          }
+        }()
+        case 12: try {
+          var v: Warren_V1_SecretValue?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .secretValue(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .secretValue(v)
+          }
+        }()
+        case 13: try {
+          var v: Warren_V1_Network?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .network(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .network(v)
+          }
+        }()
+        case 14: try {
+          var v: Warren_V1_Stack?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .stack(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .stack(v)
+          }
+        }()
+        case 15: try {
+          var v: Warren_V1_StackDeploy?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .stackDeploy(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .stackDeploy(v)
+          }
+        }()
+        case 16: try {
+          var v: Warren_V1_Operation?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .operation(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .operation(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .cluster(v)
-        }
-      }()
-      case 3: try {
-        var v: Warren_V1_Node?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .node(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .node(v)
-        }
-      }()
-      case 4: try {
-        var v: Warren_V1_Service?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .service(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .service(v)
-        }
-      }()
-      case 5: try {
-        var v: Warren_V1_Task?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .task(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .task(v)
-        }
-      }()
-      case 6: try {
-        var v: Warren_V1_JoinToken?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .token(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .token(v)
-        }
-      }()
-      case 7: try {
-        var v: Warren_V1_Secret?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .secret(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .secret(v)
-        }
-      }()
-      case 8: try {
-        var v: Warren_V1_Volume?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .volume(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .volume(v)
-        }
-      }()
-      case 9: try {
-        var v: Warren_V1_RequestRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .request(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .request(v)
-        }
-      }()
-      case 10: try {
-        var v: Warren_V1_ObjectReference?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .remove(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .remove(v)
-        }
-      }()
-      case 11: try {
-        var v: Warren_V1_ObjectReference?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .check(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .check(v)
-        }
-      }()
-      case 12: try {
-        var v: Warren_V1_SecretValue?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .secretValue(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .secretValue(v)
-        }
-      }()
-      case 13: try {
-        var v: Warren_V1_Network?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .network(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .network(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.expectedVersion != 0 {
-      try visitor.visitSingularUInt64Field(value: self.expectedVersion, fieldNumber: 1)
-    }
-    switch self.change {
-    case .cluster?: try {
-      guard case .cluster(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .node?: try {
-      guard case .node(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .service?: try {
-      guard case .service(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .task?: try {
-      guard case .task(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .token?: try {
-      guard case .token(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .secret?: try {
-      guard case .secret(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .volume?: try {
-      guard case .volume(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    case .request?: try {
-      guard case .request(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    }()
-    case .remove?: try {
-      guard case .remove(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    }()
-    case .check?: try {
-      guard case .check(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .secretValue?: try {
-      guard case .secretValue(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case .network?: try {
-      guard case .network(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._expectedVersion != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expectedVersion, fieldNumber: 1)
+      }
+      switch _storage._change {
+      case .cluster?: try {
+        guard case .cluster(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .node?: try {
+        guard case .node(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .service?: try {
+        guard case .service(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .task?: try {
+        guard case .task(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .token?: try {
+        guard case .token(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .secret?: try {
+        guard case .secret(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .volume?: try {
+        guard case .volume(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .request?: try {
+        guard case .request(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      case .remove?: try {
+        guard case .remove(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      }()
+      case .check?: try {
+        guard case .check(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .secretValue?: try {
+        guard case .secretValue(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case .network?: try {
+        guard case .network(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .stack?: try {
+        guard case .stack(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      }()
+      case .stackDeploy?: try {
+        guard case .stackDeploy(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      case .operation?: try {
+        guard case .operation(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StoreChange, rhs: Warren_V1_StoreChange) -> Bool {
-    if lhs.expectedVersion != rhs.expectedVersion {return false}
-    if lhs.change != rhs.change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._expectedVersion != rhs_storage._expectedVersion {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10486,7 +12126,7 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10506,6 +12146,9 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.requests) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.secretValues) }()
       case 12: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.stacks) }()
+      case 14: try { try decoder.decodeRepeatedMessageField(value: &self.stackDeploys) }()
+      case 15: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
       default: break
       }
     }
@@ -10552,6 +12195,15 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     if !self.networks.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 12)
     }
+    if !self.stacks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.stacks, fieldNumber: 13)
+    }
+    if !self.stackDeploys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.stackDeploys, fieldNumber: 14)
+    }
+    if !self.operations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10568,6 +12220,9 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     if lhs.requests != rhs.requests {return false}
     if lhs.secretValues != rhs.secretValues {return false}
     if lhs.networks != rhs.networks {return false}
+    if lhs.stacks != rhs.stacks {return false}
+    if lhs.stackDeploys != rhs.stackDeploys {return false}
+    if lhs.operations != rhs.operations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11290,7 +12945,7 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11306,6 +12961,8 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.externals) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.pruneStack) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.inactiveServices) }()
       default: break
       }
     }
@@ -11336,6 +12993,12 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     if !self.pruneStack.isEmpty {
       try visitor.visitSingularStringField(value: self.pruneStack, fieldNumber: 8)
     }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 9)
+    }
+    if !self.inactiveServices.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inactiveServices, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11348,6 +13011,8 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     if lhs.secrets != rhs.secrets {return false}
     if lhs.externals != rhs.externals {return false}
     if lhs.pruneStack != rhs.pruneStack {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.inactiveServices != rhs.inactiveServices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11390,7 +13055,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11400,6 +13065,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
       default: break
       }
     }
@@ -11416,12 +13082,16 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if self.version != 0 {
       try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 2)
     }
+    if !self.position.isEmpty {
+      try visitor.visitSingularStringField(value: self.position, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ServiceChange, rhs: Warren_V1_ServiceChange) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.version != rhs.version {return false}
+    if lhs.position != rhs.position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11429,7 +13099,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11441,6 +13111,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.operationID) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
       default: break
       }
     }
@@ -11459,6 +13132,15 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if !self.volumes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 4)
     }
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 5)
+    }
+    if !self.operationID.isEmpty {
+      try visitor.visitSingularStringField(value: self.operationID, fieldNumber: 6)
+    }
+    if self.previousDeploy != 0 {
+      try visitor.visitSingularUInt64Field(value: self.previousDeploy, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11467,6 +13149,628 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.changes != rhs.changes {return false}
     if lhs.warnings != rhs.warnings {return false}
     if lhs.volumes != rhs.volumes {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.operationID != rhs.operationID {return false}
+    if lhs.previousDeploy != rhs.previousDeploy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetStackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetStackRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetStackRequest, rhs: Warren_V1_GetStackRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetStackResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}deploys\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._stack) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.deploys) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._stack {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.deploys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.deploys, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetStackResponse, rhs: Warren_V1_GetStackResponse) -> Bool {
+    if lhs._stack != rhs._stack {return false}
+    if lhs.deploys != rhs.deploys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RollBackStackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RollBackStackRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}to\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.to) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.to != 0 {
+      try visitor.visitSingularUInt64Field(value: self.to, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RollBackStackRequest, rhs: Warren_V1_RollBackStackRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.to != rhs.to {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RollBackStackResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}findings\0\u{3}operation_id\0\u{1}deploy\0")
+
+  fileprivate class _StorageClass {
+    var _services: [Warren_V1_Service] = []
+    var _findings: [Warren_V1_Finding] = []
+    var _operationID: String = String()
+    var _deploy: Warren_V1_StackDeploy? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _services = source._services
+      _findings = source._findings
+      _operationID = source._operationID
+      _deploy = source._deploy
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._services) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._findings) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._operationID) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._deploy) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._services, fieldNumber: 1)
+      }
+      if !_storage._findings.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._findings, fieldNumber: 2)
+      }
+      if !_storage._operationID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._operationID, fieldNumber: 3)
+      }
+      try { if let v = _storage._deploy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RollBackStackResponse, rhs: Warren_V1_RollBackStackResponse) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._findings != rhs_storage._findings {return false}
+        if _storage._operationID != rhs_storage._operationID {return false}
+        if _storage._deploy != rhs_storage._deploy {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteStacksRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}volumes\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.volumes) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 1)
+    }
+    if self.volumes != false {
+      try visitor.visitSingularBoolField(value: self.volumes, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteStacksRequest, rhs: Warren_V1_DeleteStacksRequest) -> Bool {
+    if lhs.names != rhs.names {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteStacksResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteStacksResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operations\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.operations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteStacksResponse, rhs: Warren_V1_DeleteStacksResponse) -> Bool {
+    if lhs.operations != rhs.operations {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartVolumeMoveRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartVolumeMoveRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}node_id\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartVolumeMoveRequest, rhs: Warren_V1_StartVolumeMoveRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartVolumeMoveResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartVolumeMoveResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartVolumeMoveResponse, rhs: Warren_V1_StartVolumeMoveResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartDrainRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartDrainRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}drain_grace\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._drainGrace) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
+    }
+    try { if let v = self._drainGrace {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartDrainRequest, rhs: Warren_V1_StartDrainRequest) -> Bool {
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs._drainGrace != rhs._drainGrace {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartDrainResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartDrainResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartDrainResponse, rhs: Warren_V1_StartDrainResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetOperationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetOperationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetOperationRequest, rhs: Warren_V1_GetOperationRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetOperationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetOperationResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetOperationResponse, rhs: Warren_V1_GetOperationResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListOperationsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListOperationsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._page {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListOperationsRequest, rhs: Warren_V1_ListOperationsRequest) -> Bool {
+    if lhs._page != rhs._page {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListOperationsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListOperationsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operations\0\u{3}next_page_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.operations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListOperationsResponse, rhs: Warren_V1_ListOperationsResponse) -> Bool {
+    if lhs.operations != rhs.operations {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CancelOperationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CancelOperationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CancelOperationRequest, rhs: Warren_V1_CancelOperationRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CancelOperationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CancelOperationResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CancelOperationResponse, rhs: Warren_V1_CancelOperationResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,12 +1,11 @@
-import ClusterModel
-import ClusterStore
-import Manager
+package import ClusterModel
+package import ClusterStore
 import OCI
 import WarrenAPI
-import WarrenProto
+package import WarrenProto
 
 /// A change to a service as it was asked for, checked as far as that is possible without the service.
-struct ServiceUpdate {
+package struct ServiceUpdate: Sendable {
   enum Change {
     case scale(to: Int)
     case spec(ServiceSpec)
@@ -21,13 +20,19 @@ struct ServiceUpdate {
   private var releasesPins = false
   /// From a file, in which order and spelling mean nothing.
   private var isDeclared = false
+  /// Set when the spec is one that the service had before.
+  private var rollbackReason: String?
 
   /// - Parameter spec: valid already.
-  init(to spec: ServiceSpec, version: UInt64) {
-    (change, self.version, isForced, isDeclared) = (.spec(spec), version, false, true)
+  init(to spec: ServiceSpec, version: UInt64, rollbackReason: String? = nil) {
+    change = .spec(spec)
+    self.version = version
+    isForced = false
+    isDeclared = true
+    self.rollbackReason = rollbackReason
   }
 
-  init(_ request: Warren_V1_UpdateServiceRequest) throws(WarrenError) {
+  package init(_ request: Warren_V1_UpdateServiceRequest) throws(WarrenError) {
     version = request.version == 0 ? nil : request.version
     isForced = request.force || request.renewAnonymousVolumes
     (renewsAnonymousVolumes, releasesPins) = (request.renewAnonymousVolumes, request.releasePins)
@@ -37,7 +42,7 @@ struct ServiceUpdate {
       change = .scale(to: Int(request.replicas))
     case (false, true):
       let spec = try ServiceSpec(wire: request.spec)
-      try spec.validate(checkingImage: ManagerAPI.checkImage)
+      try spec.validate()
       change = .spec(spec)
     case (true, true): throw WarrenError(.invalidArgument, "both replicas and a spec are given; they may disagree; give one of the two")
     case (false, false): throw WarrenError(.invalidArgument, "nothing to change is given; neither replicas nor a spec; give one of the two")
@@ -45,7 +50,7 @@ struct ServiceUpdate {
   }
 
   /// The service as it becomes.
-  func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws -> ClusterService {
+  package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws -> ClusterService {
     let name = old.spec.name
     try old.requireChangeable()
     if let version, version != old.meta.version {
@@ -76,7 +81,11 @@ struct ServiceUpdate {
       }
       spec.task = old.spec.task
       new.spec = spec
-      new.update(to: template, force: isForced, at: now)
+      if let rollbackReason {
+        new.rollBack(toTemplate: template, because: rollbackReason, at: now)
+      } else {
+        new.update(to: template, force: isForced, at: now)
+      }
     }
     if renewsAnonymousVolumes { try transaction.renewAnonymousVolumes(of: old.id) }
     if releasesPins { try transaction.releasePins(of: &new, now: now) }
@@ -100,7 +109,7 @@ extension TaskSpec {
 
 extension ClusterService {
   /// - Throws: `failedPrecondition` when it is being deleted.
-  func requireChangeable() throws(WarrenError) {
+  package func requireChangeable() throws(WarrenError) {
     if deleting {
       throw WarrenError(.failedPrecondition, "service \(spec.name) is being deleted; it can no longer be changed; create it anew when it is gone")
     }

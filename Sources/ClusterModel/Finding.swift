@@ -1,0 +1,50 @@
+/// One statement of a plan, or of an operation's result. Code reads the kind; the text is only shown.
+package struct Finding: Hashable, Sendable {
+  package enum Kind: UInt8, Sendable {
+    case created = 1
+    case updated
+    case deleted
+    /// It is deleted once no task uses it.
+    case pruned
+    case kept
+    case moved
+    /// The file now calls it external.
+    case disowned
+    case missingExternal
+    case unplaceable
+    /// The file no longer has this service.
+    case orphaned
+    /// A directory could not be deleted from its node.
+    case dataLeft
+  }
+
+  package enum Severity: UInt8, Sendable {
+    case info = 1
+    case warning
+  }
+
+  package var kind: Kind
+  package var object: ObjectName
+  package var node: NodeID?
+  /// `compose.yaml:3:5`, or empty.
+  package var position = ""
+  package var text: String
+
+  /// - Parameter text: nil for the like of `network web is created`.
+  package init(_ kind: Kind, _ object: ObjectName, on node: NodeID? = nil, text: String? = nil) {
+    self.kind = kind
+    self.object = object
+    self.node = node
+    self.text = text ?? "\(object) is \(kind)"
+  }
+
+  package var severity: Severity {
+    switch kind {
+    case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned: .info
+    case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
+    }
+  }
+
+  /// Whether the plan's own transaction makes it true.
+  package var isChange: Bool { [.created, .updated, .deleted, .disowned].contains(kind) }
+}

@@ -1,0 +1,23 @@
+/// A volume's directory on a node.
+package struct DataLocation: Hashable, Sendable {
+  package var node: NodeID
+  package var dataID: String
+  /// The volume's name, for messages.
+  package var volume: String
+
+  package init(node: NodeID, dataID: String, volume: String) {
+    self.node = node
+    self.dataID = dataID
+    self.volume = volume
+  }
+}
+
+extension ClusterVolume {
+  /// Nil until it has a node.
+  package var location: DataLocation? { nodeID.map { DataLocation(node: $0, dataID: dataID, volume: name) } }
+
+  /// Where the copy that its lock names is written.
+  package func copyLocation(on node: NodeID) -> DataLocation? {
+    transfer.map { DataLocation(node: node, dataID: $0.dataID, volume: name) }
+  }
+}

@@ -1,0 +1,23 @@
+/// The objects that one Compose project has deployed.
+package struct ClusterStack: Hashable, Sendable, Identifiable {
+  /// Its name, as in `ServiceSpec.stackLabel`.
+  package let id: Identifier<ClusterStack>
+  package var meta = Meta()
+  /// Deleted with the stack. Sorted.
+  package var members: [ObjectName] = []
+  /// Used by its services, and never changed or deleted by the stack. Sorted.
+  package var borrowed: [ObjectName] = []
+  /// The numbers of the deploys that are kept. The current one is last.
+  package var deploys: [UInt64] = []
+  /// An operation is deleting it, so it cannot be deployed.
+  package var deleting = false
+  /// By image name: the digest that a pruned service ran, for a rollback that creates the service again.
+  package var prunedImages: [String: String] = [:]
+  package var unknown = UnknownFields()
+
+  package static let mostDeploys = 10
+
+  package init(name: String) { id = Identifier(name) }
+
+  package var name: String { id.rawValue }
+}

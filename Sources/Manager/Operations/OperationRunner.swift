@@ -1,0 +1,141 @@
+import ClusterModel
+import ClusterStore
+import Logging
+
+/// Carries out the stored operations while this manager leads, each in a task of its own.
+///
+/// When the leadership ends the tasks are only cancelled. The next leader undoes the step that was under way, and
+/// begins it again.
+struct OperationRunner: Sendable {
+  let context: OperationContext
+  let logger: Logger
+
+  private static let retryDelay = Duration.seconds(1)
+
+  /// Until cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      var begun: Set<OperationID> = []
+      await context.store.follow({ $0.changes.contains { $0.kind == .operation } }) { view in
+        let unfinished = Set(view.operations.filter { !$0.isFinished }.map(\.id))
+        for id in unfinished.subtracting(begun) { group.addTask { await carryOut(id) } }
+        begun = unfinished
+      }
+      group.cancelAll()
+    }
+  }
+
+  private func carryOut(_ id: OperationID) async {
+    defer { context.activity.forget(id) }
+    // Kept across retries, so that work which has failed is not begun again when only its cleanup has to be.
+    var failure: WarrenError?
+    while !Task.isCancelled {
+      do {
+        if failure == nil { failure = try await attempt(id) }
+        try await context.update { try $0.abandonAttempt(of: id) }
+        try await context.collectGarbage(of: id)
+        if try await context.update({ try $0.finish(id, error: failure) }) { break }
+      } catch {
+        if Task.isCancelled { return }
+        logger.warning("operation.postponed", metadata: ["operation": "\(id)", "reason": "\(error)"])
+        _ = try? await context.update { try $0.abandonAttempt(of: id) }
+        try? await context.clock.sleep(for: Self.retryDelay)
+      }
+    }
+    guard let operation = context.store.view.operation(id), let failure = operation.failure else { return }
+    logger.error("operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
+  }
+
+  /// - Returns: why the operation cannot succeed; nil when it has done its work, or was cancelled.
+  /// - Throws: what is worth another attempt.
+  private func attempt(_ id: OperationID) async throws -> WarrenError? {
+    let operation = try await context.update { transaction in
+      try transaction.abandonAttempt(of: id)
+      return transaction.view.operation(id)
+    }
+    guard let operation, operation.state == .running, operation.step != .cleaningUp else { return nil }
+    do {
+      try await withCancellation(when: { await cancellation(of: id) }) { try await perform(operation) }
+      return nil
+    } catch {
+      try Task.checkCancellation()
+      if context.store.view.operation(id)?.state != .running { return nil }
+      guard let error = error as? WarrenError else {
+        return WarrenError(.internalError, "the \(operation.title) failed; see the leader's log", cause: error)
+      }
+      // A stack's steps only write to the store, where a full queue or disk passes.
+      let isStacks = operation.kind == .deleteStack || operation.kind == .pruneStack
+      if error.code == .unavailable || error.code == .conflict || isStacks && error.code == .resourceExhausted {
+        throw error
+      }
+      return error
+    }
+  }
+
+  private func perform(_ operation: ClusterOperation) async throws {
+    switch operation.kind {
+    case .moveVolume: try await VolumeMover(context: context, id: operation.id).moveVolume()
+    case .drainNode: try await VolumeMover(context: context, id: operation.id).drainNode()
+    case .exportVolume: try await ExportStop.hold(operation, context)
+    case .deleteStack, .pruneStack: try await cleanUpStack(operation.id)
+    }
+  }
+
+  private func cancellation(of id: OperationID) async -> any Error {
+    _ = await context.store.until({ $0.changes.contains { $0.kind == .operation } }) {
+      $0.operation(id)?.state != .running
+    }
+    return CancellationError()
+  }
+
+  private func cleanUpStack(_ id: OperationID) async throws {
+    let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected)
+    while true {
+      try Task.checkCancellation()
+      let changes = context.store.watch { $0.changes.contains(where: \.mayFreeResources) }.changes
+      defer { changes.finish() }
+      switch try await context.update({ try cleanup.advance(in: &$0) }) {
+      case .advanced: break
+      case .waitsForStore: _ = try? await changes.nextBatch()
+      case .waitsForNode: try await context.pause()
+      case .done: return
+      }
+    }
+  }
+}
+
+extension OperationContext {
+  /// Deletes the directories that the operation has given up. One that stays is listed as an unknown volume.
+  func collectGarbage(of id: OperationID) async throws {
+    while let location = store.view.operation(id)?.garbage.first {
+      while isReconnecting(location.node) { try await pause() }
+      // An administrator may have adopted it meanwhile.
+      var isLeft = false
+      if !store.view.knows(data: location.dataID, on: location.node) { isLeft = await !nodes.delete(location) }
+      try Task.checkCancellation()
+      try await update { transaction in
+        guard var operation = transaction.view.operation(id) else { return }
+        operation.garbage.removeAll { $0 == location }
+        if isLeft {
+          let text =
+            "node \(location.node) may still have a copy of volume \(location.volume); "
+            + "if 'warren volume list' shows it as unknown, run: warren volume delete \(location.dataID)"
+          let volume = ObjectName(.volume, location.volume)
+          operation.findings.append(Finding(.dataLeft, volume, on: location.node, text: text))
+        }
+        try transaction.put(operation)
+      }
+    }
+  }
+}
+
+extension StoreChange {
+  fileprivate var mayFreeResources: Bool {
+    switch self {
+    case .service, .volume: true
+    case .task(let old, let new):
+      old?.desiredState != new?.desiredState || old?.status.state.isTerminal != new?.status.state.isTerminal
+    default: false
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Ties the revision of a service to the revisions of the jobs that it was deployed with.
+extension StoreTransaction {
+  /// Makes the service's revision wait for its jobs as they are now. Call it when the whole deploy has been applied.
+  /// - Parameter isUpdated: the deploy gave it this revision. Otherwise a revision that has run waits for nothing.
+  mutating func bindJobs(of id: ServiceID, isUpdated: Bool) throws {
+    guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
+    var service = old
+    let jobs = service.spec.startsAfterCompletion.compactMap(view.service(named:))
+    service.setAwaitedJobs(jobs.filter { !$0.deleting && !view.hasCompleted($0) })
+    if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try put(service) }
+  }
+
+  /// A job that is forced to run again or is corrected takes the place of the revision that services wait for. One
+  /// that returns to an earlier template does not.
+  package mutating func followUpdate(ofJob old: ClusterService, to new: ClusterService) throws {
+    guard new.revision != old.revision, new.spec.task.restart.condition != .any else { return }
+    let returns = old.revisions.contains { $0.number < old.revision && $0.task == new.spec.task }
+    if returns, new.spec.task != old.spec.task { return }
+    for var service in view.services where !service.awaitedJobs.isEmpty {
+      let indices = service.awaitedJobs.indices.filter {
+        service.awaitedJobs[$0].job == old.id && service.awaitedJobs[$0].jobRevision == old.revision
+      }
+      for index in indices { service.awaitedJobs[index].jobRevision = new.revision }
+      if !indices.isEmpty { try put(service) }
+    }
+  }
+}

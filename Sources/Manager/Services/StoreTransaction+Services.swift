@@ -1,0 +1,37 @@
+package import ClusterModel
+package import ClusterStore
+import OCI
+
+extension StoreTransaction {
+  /// Stores a new service, with its addresses, ports and the current versions of its secrets.
+  package mutating func createService(id: ServiceID, spec: ServiceSpec) throws -> ClusterService {
+    if let other = view.service(named: spec.name) { throw other.nameIsTaken }
+    var service = try newService(id: id, spec: spec)
+    try bindNetworks(of: service.spec.task, service: id)
+    service.spec.task = try bindSecrets(of: service.spec.task)
+    try view.checkVolumes(of: service)
+    try put(service)
+    return service
+  }
+}
+
+extension ClusterService {
+  var nameIsTaken: WarrenError {
+    let reason =
+      deleting
+      ? "still exists; it is being deleted; wait until it is gone, or choose another name"
+      : "exists already; names are unique without regard to case; choose another name, or delete it first"
+    return WarrenError(.alreadyExists, "service \(spec.name) \(reason)")
+  }
+}
+
+extension ServiceSpec {
+  /// Of the image only the syntax is checked: whether it exists is found out by the worker that pulls it.
+  package func validate() throws(WarrenError) {
+    try validate(checkingImage: Self.checkImage)
+  }
+
+  package static func checkImage(_ text: String) throws(WarrenError) {
+    do { _ = try ImageReference(text) } catch { throw WarrenError(.invalidArgument, error.message) }
+  }
+}

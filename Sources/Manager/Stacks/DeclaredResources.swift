@@ -1,0 +1,136 @@
+import ClusterModel
+import ClusterStore
+import FoundationEssentials
+import WarrenAPI
+import WarrenProto
+
+/// The networks, volumes, secrets and configs that are deployed with a set of services.
+struct DeclaredResources: Sendable {
+  struct Secret {
+    let secret: ClusterSecret
+    let data: [UInt8]
+  }
+
+  var networks: [ClusterNetwork] = []
+  var volumes: [ClusterVolume] = []
+  var secrets: [Secret] = []
+  /// Stored secrets that return to one of their earlier versions.
+  var restoredSecrets: [ClusterSecret] = []
+  var externals: [ObjectName] = []
+
+  /// All of them, in lower case.
+  var names: Set<ObjectName> {
+    let secrets = (secrets.map(\.secret) + restoredSecrets).map { ObjectName($0.kind, $0.name) }
+    let others = networks.map { ObjectName(.network, $0.name) } + volumes.map { ObjectName(.volume, $0.name) }
+    return Set((secrets + others + externals).map(\.lowercased))
+  }
+
+  func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {
+    var findings: [Finding] = []
+    for network in networks { findings += try Self.create(network, in: &transaction) }
+    for volume in volumes { findings += try Self.create(volume, in: &transaction) }
+    for secret in secrets { findings += try Self.store(secret, in: &transaction, context) }
+    for secret in restoredSecrets { findings += try Self.restore(secret, in: &transaction) }
+    for external in externals where !transaction.view.contains(external) {
+      let message = "the external \(external) does not exist; create it with 'warren \(external.kind) create'"
+      guard context.isDryRun else { throw WarrenError(.notFound, message) }
+      try Self.addPlaceholder(for: external, to: &transaction, context.sealer)
+      findings.append(Finding(.missingExternal, external, text: message))
+    }
+    return findings
+  }
+
+  private static func create(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard let old = try? transaction.view.findNetwork(network.name, orID: false) else {
+      try transaction.create(network)
+      return [Finding(.created, ObjectName(.network, network.name))]
+    }
+    if old.isInternal == network.isInternal { return [] }
+    throw WarrenError(
+      .failedPrecondition,
+      "network \(old.name) exists and is \(old.isInternal ? "" : "not ")internal; that cannot be changed; "
+        + "delete it, or choose another name")
+  }
+
+  private static func create(_ volume: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard let old = transaction.view.volume(named: volume.name) else {
+      try transaction.create(volume)
+      return [Finding(.created, ObjectName(.volume, volume.name))]
+    }
+    if old.options == volume.options { return [] }
+    throw WarrenError(
+      .failedPrecondition,
+      "volume \(old.name) exists with other options; they cannot be changed; delete it, or choose another name")
+  }
+
+  private static func store(
+    _ declared: Secret, in transaction: inout StoreTransaction, _ context: Deploy.Context
+  ) throws -> [Finding] {
+    var secret = declared.secret
+    let old = transaction.view.secret(secret.kind, named: secret.name)
+    if let old {
+      if (try? context.sealer.open(old.currentValue, in: transaction.view))?.data == declared.data { return [] }
+      let ownerLabels = [ServiceSpec.stackLabel, ServiceSpec.projectLabel]
+      guard ownerLabels.allSatisfy({ old.labels[$0] == declared.secret.labels[$0] }) else {
+        throw WarrenError(
+          .alreadyExists,
+          "\(old.kind.noun) \(old.name) exists with another value and is not this file's; nothing was changed; "
+            + "make it external, or rename it")
+      }
+      secret = old
+      secret.labels = declared.secret.labels
+      secret.version = old.nextVersion
+    }
+    secret.versionCreatedAt = context.now
+    try transaction.put(secret, value: try context.sealer.seal(declared.data, as: secret, in: transaction.view))
+    return [Finding(old == nil ? .created : .updated, ObjectName(secret.kind, secret.name))]
+  }
+
+  /// Keeps the version's number, so that services return to the revisions that they had with it.
+  private static func restore(_ earlier: ClusterSecret, in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard var secret = transaction.view.secret(earlier.id), secret.version != earlier.version else { return [] }
+    secret.highestVersion = max(secret.highestVersion, secret.version)
+    secret.version = earlier.version
+    secret.versionCreatedAt = earlier.versionCreatedAt
+    secret.labels = earlier.labels
+    try transaction.put(secret, value: nil)
+    return [Finding(.updated, ObjectName(secret.kind, secret.name))]
+  }
+
+  /// Lets a dry run go on.
+  private static func addPlaceholder(
+    for external: ObjectName, to transaction: inout StoreTransaction, _ sealer: SecretSealer
+  ) throws {
+    if external.kind == .network { try transaction.create(ClusterNetwork(id: .random(), name: external.name)) }
+    guard let kind = external.secretKind else { return }
+    let secret = ClusterSecret(id: .random(), kind: kind, name: external.name)
+    try transaction.put(secret, value: try sealer.seal([], as: secret, in: transaction.view))
+  }
+}
+
+extension DeclaredResources {
+  init(_ request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
+    for wire in request.networks {
+      var network = ClusterNetwork(id: .random(), name: wire.name)
+      network.labels = wire.labels
+      network.isInternal = wire.internal
+      try network.validate()
+      networks.append(network)
+    }
+    for wire in request.volumes {
+      var volume = ClusterVolume(id: .random(), name: wire.name)
+      volume.labels = wire.labels
+      volume.options = VolumeOptions(wire.options)
+      try volume.validate()
+      volumes.append(volume)
+    }
+    for wire in request.secrets {
+      var secret = ClusterSecret(id: .random(), kind: try ClusterSecret.Kind(wire: wire.kind), name: wire.name)
+      secret.labels = wire.labels
+      try secret.validate(size: wire.data.count)
+      secrets.append(Secret(secret: secret, data: Array(wire.data)))
+    }
+    let kinds: [Warren_V1_ObjectKind: ObjectName.Kind] = [.network: .network, .volume: .volume, .config: .config]
+    externals = request.externals.map { ObjectName(kinds[$0.kind] ?? .secret, $0.name) }
+  }
+}

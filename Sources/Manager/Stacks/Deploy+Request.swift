@@ -1,0 +1,56 @@
+package import ClusterModel
+import WarrenAPI
+package import WarrenProto
+
+extension Deploy {
+  package static let mostServices = 256
+
+  /// Checks all that can be checked without the store.
+  package init(_ request: Warren_V1_ApplyServicesRequest, newID: () -> ServiceID) throws(WarrenError) {
+    if request.changes.isEmpty {
+      throw WarrenError(.invalidArgument, "no service is given; there is nothing to apply; give one at least")
+    }
+    if request.changes.count > Self.mostServices {
+      throw WarrenError(
+        .invalidArgument,
+        "\(request.changes.count) services are too many; at most \(Self.mostServices) are applied at once; apply fewer")
+    }
+    self.init()
+    var names: Set<String> = []
+    for change in request.changes {
+      let spec = try ServiceSpec(wire: change.spec)
+      do { try spec.validate() } catch {
+        throw WarrenError(error.code, "service \(spec.name.quoted): \(error.message)")
+      }
+      if !names.insert(spec.name.lowercased()).inserted {
+        throw WarrenError(
+          .invalidArgument, "service \(spec.name) is given twice; it can be only one of them; leave one out")
+      }
+      services.append(Service(spec: spec, version: change.version, newID: newID(), position: change.position))
+    }
+    resources = try DeclaredResources(request)
+    ignoredServices = Set(request.inactiveServices.map { $0.lowercased() })
+    try setStack(from: request)
+  }
+
+  private mutating func setStack(from request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
+    let prunes = !request.pruneStack.isEmpty
+    guard !request.stack.isEmpty else {
+      // Clients of 0.2.0 name the stack only in labels.
+      let labels = Set(services.map(\.spec.stack))
+      stack = prunes ? request.pruneStack : labels.count == 1 ? services.first?.spec.stack : nil
+      pruning = prunes ? .services : .nothing
+      return
+    }
+    if let other = services.first(where: { $0.spec.stack != request.stack }) {
+      throw .invalid(
+        "service \(other.spec.name) cannot be deployed with stack \(request.stack.quoted)",
+        "its label \(ServiceSpec.stackLabel) does not name that stack", "set the label")
+    }
+    if prunes, request.pruneStack != request.stack {
+      throw .invalid("stack and prune_stack differ", "a deploy prunes only its own stack", "give both the same name")
+    }
+    stack = request.stack
+    pruning = prunes ? .members : .nothing
+  }
+}

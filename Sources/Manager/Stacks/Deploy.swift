@@ -1,0 +1,190 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Makes the store what files declare, in one transaction: the plan of `apply`, `stack deploy` and `stack rollback`.
+/// Pure: a dry run is the same plan in a transaction that is not committed.
+package struct Deploy: Sendable {
+  package struct Context: Sendable {
+    let sealer: SecretSealer
+    let now: Timestamp
+    let isDryRun: Bool
+
+    package init(sealer: SecretSealer, now: Timestamp, isDryRun: Bool = false) {
+      self.sealer = sealer
+      self.now = now
+      self.isDryRun = isDryRun
+    }
+  }
+
+  package struct Outcome: Sendable {
+    /// In the order in which they were declared.
+    package var services: [ServiceID] = []
+    /// All that changes beside those services, and what is missing.
+    package var findings: [Finding] = []
+    /// Deletes what was pruned, once no task uses it.
+    package var operation: OperationID?
+
+    package init() {}
+  }
+
+  struct Service {
+    let spec: ServiceSpec
+    /// What the change was decided on; 0 means that there was no service of this name.
+    let version: UInt64
+    /// Should it have to be created.
+    let newID: ServiceID
+    var position = ""
+  }
+
+  enum Pruning {
+    case nothing
+    /// For clients of 0.2.0, which delete the other members themselves.
+    case services
+    case members
+  }
+
+  var services: [Service] = []
+  var resources = DeclaredResources()
+  package internal(set) var stack: String?
+  var pruning = Pruning.nothing
+  /// In lower case: services of the stack that are not declared, but are neither pruned nor reported.
+  var ignoredServices: Set<String> = []
+  /// The deploy that it returns to, if it is a rollback.
+  var restores: UInt64?
+
+  package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
+    // While a manager is too old for stored stacks, a stack is only its label.
+    let isStored = transaction.view.supports(.operations)
+    if let stack, isStored { try transaction.prepareDeploy(ofStack: stack) }
+    var outcome = Outcome()
+    outcome.findings = try resources.apply(to: &transaction, context)
+    let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
+    let undeclared = undeclaredServices(in: transaction.view)
+    for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
+    let before = transaction.view
+    outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
+    for service in outcome.services.compactMap(transaction.view.service) {
+      try transaction.view.refuseStartCycle(of: service)
+    }
+    for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
+    guard isStored else { return outcome }
+    let pruned = pruning == .nothing ? [] : undeclared
+    if let stack {
+      if restores != nil { try transaction.restoreImageDigests(of: outcome.services, inStack: stack, before: before) }
+      outcome.findings += try transaction.disown(resources.externals, fromStack: stack)
+      try transaction.recordDeploy(ofStack: stack, services: outcome.services, pruned: pruned, restores: restores)
+    }
+    for id in outcome.services {
+      let isUpdated = restores == nil && before.service(id)?.revision != transaction.view.service(id)?.revision
+      try transaction.bindJobs(of: id, isUpdated: isUpdated)
+    }
+    if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
+    return outcome
+  }
+
+  /// The findings of a dry run about where the tasks would go, and the volumes that they would use.
+  package func previewPlacement(
+    of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
+  ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
+    var preview = try transaction.previewPlacement(of: outcome.services, now: now)
+    for (index, finding) in preview.findings.enumerated() {
+      let service = services.first { $0.spec.name.lowercased() == finding.object.name.lowercased() }
+      preview.findings[index].position = service?.position ?? ""
+    }
+    return preview
+  }
+
+  private func undeclaredServices(in view: StoreView) -> [ClusterService] {
+    guard let stack else { return [] }
+    let known = ignoredServices.union(services.map { $0.spec.name.lowercased() })
+    return view.services(ofStack: stack).filter { !$0.deleting && !known.contains($0.spec.name.lowercased()) }
+  }
+
+  private func retire(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> Finding {
+    let object = ObjectName(.service, service.spec.name)
+    if pruning == .nothing { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
+    var service = service
+    service.deleting = true
+    // A declared service may publish its port.
+    service.spec.task.ports.removeAll(where: \.isMesh)
+    try transaction.put(service)
+    return Finding(.deleted, object)
+  }
+
+  private func apply(_ declared: Service, to transaction: inout StoreTransaction, now: Timestamp) throws -> ServiceID {
+    let name = declared.spec.name
+    guard let old = transaction.view.service(named: name) else {
+      if declared.version != 0 {
+        throw WarrenError(
+          .conflict, "service \(name) was deleted by someone else; read again what there is, and repeat the change")
+      }
+      return try transaction.createService(id: declared.newID, spec: declared.spec).id
+    }
+    if declared.version == 0 {
+      if old.deleting { throw old.nameIsTaken }
+      throw WarrenError(.conflict, "service \(name) was created by someone else; read it, and repeat the change")
+    }
+    try Self.checkOwner(of: old.spec, declared.spec)
+    let reason = restores.map { "stack rolled back to deploy \($0)" }
+    let update = ServiceUpdate(to: declared.spec, version: declared.version, rollbackReason: reason)
+    let new = try update.apply(to: old, in: &transaction, now: now)
+    // The deploy as a whole was decided on what there was.
+    if new == old { try transaction.check(old) } else { try transaction.put(new) }
+    if restores == nil { try transaction.followUpdate(ofJob: old, to: new) }
+    return new.id
+  }
+
+  /// A stack and a named project replace only their own services.
+  private static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
+    if old.stack != new.stack {
+      throw WarrenError(
+        .alreadyExists,
+        "service \(old.name) exists and belongs to \(old.stack.map { "stack \($0)" } ?? "no stack"); "
+          + "nothing was changed; delete it, or choose another name")
+    }
+    guard let project = old.labels[ServiceSpec.projectLabel], let other = new.labels[ServiceSpec.projectLabel],
+      other != project
+    else { return }
+    throw WarrenError(
+      .alreadyExists,
+      "service \(old.name) belongs to project \(project), not to \(other); nothing was changed; "
+        + "use 'warren stack deploy', which keeps projects apart")
+  }
+
+  /// Gives the new value to the users that the deploy does not declare, such as those of other stacks.
+  private static func rollOut(
+    _ name: ObjectName, in transaction: inout StoreTransaction, now: Timestamp
+  ) throws -> [Finding] {
+    guard let kind = name.secretKind, let secret = transaction.view.secret(kind, named: name.name) else { return [] }
+    var done: Set<ServiceID> = []
+    while case let rolled = try transaction.rollOut(secret.id, skipping: done, now: now), !rolled.isEmpty {
+      done.formUnion(rolled)
+    }
+    return done.compactMap { transaction.view.service($0)?.spec.name }.sorted().map {
+      Finding(.updated, ObjectName(.service, $0), text: "service \($0) is updated, because it uses \(name)")
+    }
+  }
+
+  /// The deploy's own transaction cannot delete networks and secrets: tasks still use them then.
+  private func prune(
+    after services: [ClusterService], in transaction: inout StoreTransaction, _ outcome: inout Outcome
+  ) throws {
+    guard let stack = stack.flatMap(transaction.view.stack) else { return }
+    let declared = resources.names
+    let undeclared = stack.members.filter { $0.kind != .service && !declared.contains($0.lowercased) }
+    let users = transaction.view.volumeUsers()
+    let deleted = Set(services.map(\.spec.name))
+    for member in undeclared where member.kind == .volume {
+      guard let volume = transaction.view.volume(named: member.name), deleted.isSuperset(of: users[volume.id] ?? [])
+      else { continue }
+      outcome.findings.append(volume.keptFinding)
+    }
+    var operation = ClusterOperation(id: .random(), kind: .pruneStack, subject: stack.name)
+    operation.services = services.map(\.id)
+    operation.pruned = undeclared.filter { $0.kind != .volume }
+    if operation.services.isEmpty, operation.pruned.isEmpty { return }
+    try transaction.start(operation)
+    outcome.operation = operation.id
+    outcome.findings += operation.pruned.map { Finding(.pruned, $0, text: "\($0) is deleted once no task uses it") }
+  }
+}

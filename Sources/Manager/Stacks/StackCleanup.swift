@@ -1,0 +1,149 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Decides the next step of a stack's deletion or prune. Pure. It keeps no state of its own, so any leader can go on.
+struct StackCleanup {
+  enum Progress {
+    /// There is more to do at once.
+    case advanced
+    /// Tasks have to stop, or a rollout or a copy has to end.
+    case waitsForStore
+    /// A node that has data to delete has no session yet.
+    case waitsForNode
+    case done
+  }
+
+  private enum Verdict {
+    case delete
+    case keep
+    case wait
+  }
+
+  let id: OperationID
+  let isConnected: (NodeID) -> Bool
+
+  func advance(in transaction: inout StoreTransaction) throws -> Progress {
+    var operation = try transaction.view.findOperation(id.rawValue)
+    if operation.step == .cleaningUp { return .done }
+    let progress = try advance(&operation, in: &transaction)
+    if progress == .done { operation.step = .cleaningUp }
+    try transaction.put(operation)
+    return progress
+  }
+
+  private func advance(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Progress {
+    let isDeletion = operation.kind == .deleteStack
+    if isDeletion, try markServices(of: &operation, in: &transaction) { return .advanced }
+    if operation.services.contains(where: { transaction.view.service($0) != nil }) {
+      operation.step = .stopping
+      return .waitsForStore
+    }
+    if isDeletion { try transaction.syncStack(operation.subject) }
+    // Only members are ever deleted: one may have become external since the operation began.
+    let members = transaction.view.labelledMembers()[operation.subject] ?? []
+    let resources = members.filter { ![.service, .volume].contains($0.kind) && (isDeletion || operation.pruned.contains($0)) }
+    guard try delete(resources, of: &operation, in: &transaction) else {
+      operation.step = .waiting
+      return .waitsForStore
+    }
+    if isDeletion, let wait = try finishVolumes(among: members, of: &operation, in: &transaction) { return wait }
+    try transaction.syncStack(operation.subject)
+    return .done
+  }
+
+  /// Marks as many services for deletion as fit one log entry.
+  /// - Returns: false when all were marked already.
+  private func markServices(of operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Bool {
+    let all = transaction.view.services(ofStack: operation.subject)
+    for service in all where !operation.services.contains(service.id) {
+      operation.services.append(service.id)
+      operation.findings.append(Finding(.deleted, ObjectName(.service, service.spec.name)))
+    }
+    let unmarked = all.filter { !$0.deleting }
+    var budget = TransactionBudget()
+    // Waiting services first, because deleting what they wait for would start them.
+    for var service in unmarked.filter(\.mayWaitForOthers) + unmarked.filter({ !$0.mayWaitForOthers }) {
+      guard budget.take(service) else { break }
+      service.deleting = true
+      try transaction.put(service)
+      operation.step = .stopping
+    }
+    return !unmarked.isEmpty
+  }
+
+  /// - Returns: false when some have to wait for their last users.
+  private func delete(
+    _ resources: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    let view = transaction.view
+    let networkUsers = view.networkUsers()
+    let secretUsers = view.secretUsers()
+    let decided = Set(operation.findings.map(\.object))
+    var isComplete = true
+    for resource in resources where !decided.contains(resource) {
+      let secret = resource.secretKind.flatMap { view.secret($0, named: resource.name) }
+      let users = secret.map { secretUsers[$0.id] } ?? networkUsers[resource.name.lowercased()]
+      switch verdict(on: resource, users: users ?? [], stack: operation.subject, in: view) {
+      case .wait: isComplete = false
+      case .keep:
+        operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a service still uses it"))
+      case .delete:
+        if let secret {
+          try transaction.prune(secret)
+        } else if let network = view.network(named: resource.name) {
+          try transaction.remove(network)
+        }
+        operation.findings.append(Finding(.deleted, resource))
+      }
+    }
+    return isComplete
+  }
+
+  /// Waits only for users that are leaving: deleted services, and the stack's own that roll to a template without it.
+  private func verdict(on resource: ObjectName, users: [String], stack: String, in view: StoreView) -> Verdict {
+    if users.isEmpty { return .delete }
+    let areLeaving = users.compactMap(view.service(named:)).allSatisfy { user in
+      user.deleting || user.spec.stack == stack && !view.resources(usedBy: [user.spec]).contains(resource)
+    }
+    return areLeaving ? .wait : .keep
+  }
+
+  /// Deletes the volumes if that was asked for, and reports those that stay.
+  /// - Returns: what it has to wait for first; nil when it is done.
+  private func finishVolumes(
+    among members: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Progress? {
+    let view = transaction.view
+    let named = members.filter { $0.kind == .volume }.compactMap { view.volume(named: $0.name) }
+    let anonymous = view.volumes.filter { $0.owner.map { operation.services.contains($0.serviceID) } ?? false }
+    let volumes = Set(named + anonymous).sorted { $0.name < $1.name }
+    let users = view.volumeUsers()
+    let unwanted = volumes.filter { volume in
+      operation.deletesVolumes && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
+    }
+    if unwanted.contains(where: { $0.transfer != nil || users[$0.id] != nil }) { return .waitsForStore }
+    let unreachable = unwanted.filter { $0.hasData && $0.nodeID.map(isConnected) == false }
+    if unreachable.contains(where: { $0.nodeID.flatMap(view.node)?.state == .ready }) { return .waitsForNode }
+    for volume in volumes {
+      guard unwanted.contains(volume), !unreachable.contains(volume) else {
+        operation.findings.append(volume.keptFinding)
+        continue
+      }
+      try transaction.remove(volume)
+      if let location = volume.location, volume.hasData || isConnected(location.node) {
+        operation.garbage.append(location)
+      }
+      let text = "\(volume.placeText) was deleted"
+      operation.findings.append(Finding(.deleted, ObjectName(.volume, volume.name), on: volume.nodeID, text: text))
+    }
+    if let volume = unreachable.first {
+      operation.failure = ClusterOperation.Failure(
+        WarrenError(
+          .failedPrecondition,
+          "\(volume.placeText) was not deleted, because its node cannot be reached; the rest of the stack was; "
+            + "repeat the command when the node is back, or use 'warren volume delete --force \(volume.name)'"))
+    }
+    return nil
+  }
+}

@@ -1,0 +1,87 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Keeps a volume's users stopped while clients read it.
+///
+/// The operation owns the stop, and a call only holds a lease on it that each piece renews. So the users start again
+/// even if a call hangs on a client that was cut off.
+package struct ExportStop: Sendable {
+  /// A slow consumer reopens its HTTP/2 window only every few megabytes, so this cannot be much shorter.
+  static let stallLimit = Duration.seconds(60)
+
+  private let store: ClusterStore
+  private let activity: OperationActivity
+
+  package init(store: ClusterStore, activity: OperationActivity) {
+    self.store = store
+    self.activity = activity
+  }
+
+  /// The call's side. It joins the stop of another export of the same volume, if there is one.
+  /// - Parameter send: must report each piece that the client has taken, which renews the lease.
+  /// - Throws: also when the users may have started before `send` was done.
+  package func read(
+    _ volume: ClusterVolume, send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void
+  ) async throws {
+    let reader = activity.addReader(of: volume.name)
+    defer { activity.remove(reader) }
+    let id = try await store.update { try $0.startExport(of: try $0.view.findVolume(volume.id.rawValue)) }
+    await awaitOperation(id) { $0.step == .copying }
+    try Task.checkCancellation()
+    try await send(try await stopped(volume, by: id)) { progress in
+      guard activity.renew(reader) else { throw Self.stalled(volume.name) }
+      activity.report(progress, of: id)
+    }
+    _ = try await stopped(volume, by: id)
+    activity.remove(reader, completed: id)
+    // The next command must find the volume unlocked.
+    if !activity.hasReaders(of: volume.name) { await awaitOperation(id) { _ in false } }
+  }
+
+  private func awaitOperation(_ id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool) async {
+    _ = await store.until({ $0.changes.contains { $0.kind == .operation } }) { view in
+      view.operation(id).map { $0.isFinished || isReady($0) } ?? true
+    }
+  }
+
+  /// The volume, if a quorum confirms that the operation still has it locked.
+  private func stopped(_ volume: ClusterVolume, by id: OperationID) async throws -> ClusterVolume {
+    try await store.update { transaction in
+      let view = transaction.view
+      if let volume = view.volume(volume.id), volume.transfer?.dataID.hasPrefix(id.rawValue) == true { return volume }
+      throw view.operation(id)?.failure?.error
+        ?? WarrenError(
+          .failedPrecondition,
+          "the export of volume \(volume.name) was stopped, and its users run again; "
+            + "discard what it wrote, and see: warren operation list")
+    }
+  }
+
+  /// The leader's side. Returns when the last reader is done.
+  static func hold(_ operation: ClusterOperation, _ context: OperationContext) async throws {
+    let name = operation.subject
+    let activity = context.activity
+    guard operation.attempts == 0, activity.hasReaders(of: name) else { throw interrupted(name) }
+    _ = try await context.lockVolumes(for: operation.id, action: "exported") { [try $0.findVolume(name)] }
+    try await context.update { try $0.advance(operation.id) { $0.step = .copying } }
+    while activity.hasReaders(of: name) {
+      try await context.pause()
+      activity.ageReaders(of: name, by: OperationContext.pollInterval, limit: stallLimit)
+    }
+    guard activity.hasCompletedExport(operation.id) else { throw interrupted(name) }
+    try await context.update { try $0.advance(operation.id) { $0.step = .cleaningUp } }
+  }
+
+  private static func interrupted(_ name: String) -> WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "the export of volume \(name) lost its client or its leader; the volume's users run again; export it again")
+  }
+
+  private static func stalled(_ name: String) -> WarrenError {
+    WarrenError(
+      .deadlineExceeded,
+      "the export of volume \(name) was not read for \(DurationText.format(stallLimit)), so its users run again; "
+        + "discard what it wrote, and export it again")
+  }
+}

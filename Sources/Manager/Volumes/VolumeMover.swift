@@ -1,0 +1,165 @@
+import ClusterModel
+import ClusterStore
+
+/// Carries out a stored move or drain.
+///
+/// One transaction switches the volumes to their verified copies. Until then the old directories are the data, so
+/// whatever is interrupted is undone by unlocking, and can be begun again.
+struct VolumeMover {
+  let context: OperationContext
+  let id: OperationID
+
+  /// Each attempt stops the volume's users.
+  static let mostAttempts = 5
+  /// How long an interrupted move waits for its nodes. The volume is not locked meanwhile.
+  static let nodeWait = Duration.seconds(120)
+
+  private var store: ClusterStore { context.store }
+
+  func moveVolume() async throws {
+    let name = try store.view.findOperation(id.rawValue).subject
+    try await move(try await plan(moving: name), including: name, isLast: true)
+  }
+
+  /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
+  func drainNode() async throws {
+    while true {
+      switch try await context.update({ try $0.advanceDrain(id, now: store.now()) }) {
+      case .drained: return
+      case .waitsForLock: try await context.pause()
+      case .move(let name): try await moveOrKeep(name)
+      }
+    }
+  }
+
+  private func moveOrKeep(_ name: String) async throws {
+    do {
+      try await move(try await plan(moving: name), including: name, isLast: false)
+    } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
+      let operation = try store.view.findOperation(id.rawValue)
+      let nodes = [NodeID(operation.subject), operation.targetNode].compactMap(\.self)
+      // A drain that loses a node in the middle of a copy has not done what it was asked.
+      if operation.attempts > 0, !nodes.allSatisfy(context.nodes.isConnected) { throw error }
+      try await context.update { transaction in
+        try transaction.abandonAttempt(of: id)
+        try transaction.advance(id) {
+          $0.attempts = 0
+          $0.findings.append(Finding(.kept, ObjectName(.volume, name), on: NodeID($0.subject), text: error.message))
+        }
+      }
+    }
+    try await context.collectGarbage(of: id)
+  }
+
+  /// Plans anew while nodes may still come back, so that a move whose target was lost can choose another.
+  private func plan(moving name: String) async throws -> VolumeMovePlan {
+    var waited = Duration.zero
+    while true {
+      let view = store.view
+      let operation = try view.findOperation(id.rawValue)
+      let volume = try view.findVolume(name)
+      if operation.attempts >= Self.mostAttempts {
+        throw WarrenError(
+          .deadlineExceeded,
+          "the move of volume \(name) was interrupted \(operation.attempts) times; it stays where it was; "
+            + "check the network between its nodes and the leader, then try again")
+      }
+      do {
+        let plan = try VolumeMovePlan(moving: volume, to: try operation.requestedNode.map(view.findNode), in: view)
+        try context.nodes.requireNodes(of: plan)
+        return plan
+      } catch {
+        let involved = operation.attempts > 0 ? [volume.nodeID, operation.targetNode].compactMap(\.self) : []
+        let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id)
+        let mayReturn = workers.contains { node in
+          context.isReconnecting(node) || involved.contains(node) && view.node(node)?.state != .ready
+        }
+        guard mayReturn, waited < Self.nodeWait else { throw error }
+      }
+      context.activity.report(CopyProgress("waiting for nodes"), of: id)
+      try await context.pause()
+      waited += OperationContext.pollInterval
+    }
+  }
+
+  private func move(_ plan: VolumeMovePlan, including name: String, isLast: Bool) async throws {
+    let target = plan.target
+    defer { context.activity.report(nil, of: id) }
+    context.activity.report(nil, of: id)
+    try await context.update { try $0.advance(id) { $0.targetNode = target } }
+    let volumes = try await context.lockVolumes(for: id, action: "moved to node \(target)") { view in
+      try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
+    }
+    try await context.update { transaction in
+      try transaction.advance(id) {
+        $0.step = .copying
+        $0.copies = volumes.compactMap { $0.copyLocation(on: target) }
+      }
+    }
+    let copied = try await copy(volumes, to: target)
+    try await context.update { transaction in
+      try transaction.advance(id) { operation in
+        operation.step = isLast ? .cleaningUp : .waiting
+        operation.attempts = 0
+        operation.copies = []
+        operation.garbage += volumes.compactMap(\.location)
+        operation.findings += volumes.map {
+          Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
+        }
+      }
+      for volume in volumes {
+        try transaction.switchToCopy(of: volume, on: target, hasData: copied.contains(volume.id), now: store.now())
+      }
+    }
+  }
+
+  /// - Returns: those that had data.
+  private func copy(_ volumes: [ClusterVolume], to target: NodeID) async throws -> Set<VolumeID> {
+    var copied: Set<VolumeID> = []
+    for volume in volumes {
+      do {
+        let hasData = try await context.nodes.copy(volume, to: target) { context.activity.report($0, of: id) }
+        if hasData { copied.insert(volume.id) }
+      } catch {
+        // A lost session surfaces as whatever failed first. It is worth another attempt.
+        guard let lost = [volume.nodeID, target].compactMap(\.self).first(where: { !context.nodes.isConnected($0) })
+        else { throw error }
+        throw WarrenError(.unavailable, "the connection to node \(lost) was lost", cause: error)
+      }
+    }
+    return copied
+  }
+}
+
+private enum DrainStep {
+  case move(String)
+  /// Another command has locked the volumes that are left.
+  case waitsForLock
+  case drained
+}
+
+extension StoreTransaction {
+  /// Chooses the next volume to move, or drains the node if none is left.
+  fileprivate mutating func advanceDrain(_ id: OperationID, now: Timestamp) throws -> DrainStep {
+    let operation = try view.findOperation(id.rawValue)
+    var node = try view.findNode(NodeID(operation.subject))
+    let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
+    let left = view.volumes.filter { $0.nodeID == node.id && !kept.contains($0.name) }
+    // Not only this volume: one that is locked may have to move with it.
+    if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
+    if let name = left.map(\.name).min() { return .move(name) }
+    try advance(id) { $0.step = .cleaningUp }
+    node.availability = .drain
+    node.drainDeadline = now + operation.drainGrace
+    node.drainedByAdministrator = true
+    try put(node)
+    return .drained
+  }
+}
+
+extension StoreView {
+  fileprivate func findNode(_ id: NodeID) throws(WarrenError) -> ClusterNode {
+    if let node = node(id) { return node }
+    throw WarrenError(.failedPrecondition, "node \(id) has been removed; see: warren node list")
+  }
+}

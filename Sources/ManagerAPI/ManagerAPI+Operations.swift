@@ -1,0 +1,97 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import WarrenAPI
+package import WarrenProto
+
+/// These calls only store what is to be done. The leader's `OperationRunner` does it.
+extension ManagerAPI {
+  package func deleteStacks(
+    request: Warren_V1_DeleteStacksRequest, context: ServerContext
+  ) async throws -> Warren_V1_DeleteStacksResponse {
+    let most = 32
+    guard (1...most).contains(request.names.count) else {
+      throw WarrenError(.invalidArgument, "\(request.names.count) stacks are named; name from 1 to \(most) at a time")
+    }
+    let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
+      var seen: Set<String> = []
+      return try request.names.filter { seen.insert($0).inserted }.map {
+        try transaction.startDeletion(ofStack: $0, withVolumes: request.volumes)
+      }
+    }
+    return .with { $0.operations = operations }
+  }
+
+  package func startVolumeMove(
+    request: Warren_V1_StartVolumeMoveRequest, context: ServerContext
+  ) async throws -> Warren_V1_StartVolumeMoveResponse {
+    let operations = try await start("StartVolumeMove", requestID: request.requestID) { transaction in
+      let volume = try transaction.view.findVolume(request.id)
+      let node = request.nodeID.isEmpty ? nil : try transaction.view.findNode(request.nodeID)
+      return [try transaction.startMove(of: volume, to: node)]
+    }
+    return .with { $0.operation = operations.first ?? .init() }
+  }
+
+  package func startDrain(
+    request: Warren_V1_StartDrainRequest, context: ServerContext
+  ) async throws -> Warren_V1_StartDrainResponse {
+    let grace = try Self.drainGrace(request.hasDrainGrace ? Duration(wire: request.drainGrace) : nil)
+    let operations = try await start("StartDrain", requestID: request.requestID) { transaction in
+      [try transaction.startDrain(of: try transaction.view.findNode(request.nodeID), grace: grace)]
+    }
+    return .with { $0.operation = operations.first ?? .init() }
+  }
+
+  package func getOperation(
+    request: Warren_V1_GetOperationRequest, context: ServerContext
+  ) async throws -> Warren_V1_GetOperationResponse {
+    let operation = try await currentView().findOperation(request.id)
+    return .with { $0.operation = answer(operation) }
+  }
+
+  package func listOperations(
+    request: Warren_V1_ListOperationsRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListOperationsResponse {
+    let view = try await currentView()
+    let (page, next) = try Pager(request.page).page(view.operations, by: \.id.rawValue) { answer($0) }
+    return .with {
+      $0.operations = page
+      $0.nextPageToken = next
+    }
+  }
+
+  /// Needs no request id: done twice, it is the same.
+  package func cancelOperation(
+    request: Warren_V1_CancelOperationRequest, context: ServerContext
+  ) async throws -> Warren_V1_CancelOperationResponse {
+    try await store.update { try $0.cancel(try $0.view.findOperation(request.id)) }
+    return try .with { $0.operation = answer(try store.view.findOperation(request.id)) }
+  }
+
+  private func start(
+    _ method: String, requestID: String, _ body: (inout StoreTransaction) throws -> [OperationID]
+  ) async throws -> [Warren_V1_Operation] {
+    let ids = try await store.update { transaction in
+      if let record = try transaction.outcome(of: method, requestID: requestID) {
+        return record.objectID.split(separator: ",").map(String.init)
+      }
+      let ids = try body(&transaction).map(\.rawValue)
+      try transaction.remember(method, requestID: requestID, object: ids.joined(separator: ","))
+      return ids
+    }
+    let view = store.view
+    return try ids.map { answer(try view.findOperation($0)) }
+  }
+
+  private func answer(_ operation: ClusterOperation) -> Warren_V1_Operation {
+    var answer = operation.wire
+    guard !operation.isFinished else { return answer }
+    let progress = activity.progress(of: operation.id)
+    answer.progress = progress?.step ?? (operation.step == .cleaningUp ? "cleaning up" : "\(operation.step)")
+    answer.doneBytes = progress?.doneBytes ?? 0
+    answer.totalBytes = progress?.totalBytes ?? 0
+    return answer
+  }
+}

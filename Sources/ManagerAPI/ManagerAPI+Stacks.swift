@@ -1,0 +1,102 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import WarrenAPI
+package import WarrenProto
+
+/// Deploys, and the stacks that they make.
+extension ManagerAPI {
+  package func applyServices(
+    request: Warren_V1_ApplyServicesRequest, context: ServerContext
+  ) async throws -> Warren_V1_ApplyServicesResponse {
+    let deploy = try Deploy(request, newID: newServiceID)
+    if request.dryRun { return try await preview(deploy) }
+    let outcome = try await commit("ApplyServices", requestID: request.requestID) { _ in deploy }
+    let view = store.view
+    return .with {
+      $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
+      $0.findings = outcome.findings.map(\.wire)
+      $0.operationID = outcome.operation?.rawValue ?? ""
+      $0.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
+    }
+  }
+
+  package func rollBackStack(
+    request: Warren_V1_RollBackStackRequest, context: ServerContext
+  ) async throws -> Warren_V1_RollBackStackResponse {
+    let number = request.to == 0 ? nil : request.to
+    let outcome = try await commit("RollBackStack", requestID: request.requestID) { view in
+      try Deploy(rollingBack: request.name, to: number, in: view, sealer: sealer, newID: newServiceID)
+    }
+    let view = store.view
+    return .with {
+      $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
+      $0.findings = outcome.findings.map(\.wire)
+      $0.operationID = outcome.operation?.rawValue ?? ""
+      if let deploy = view.stack(request.name).flatMap(view.currentDeploy) { $0.deploy = Self.answer(deploy) }
+    }
+  }
+
+  package func getStack(
+    request: Warren_V1_GetStackRequest, context: ServerContext
+  ) async throws -> Warren_V1_GetStackResponse {
+    let view = try await currentView()
+    let stack = try view.findStack(request.name)
+    return .with {
+      $0.stack = stack.wire
+      $0.deploys = view.deploys(of: stack).reversed().map(Self.answer)
+    }
+  }
+
+  private func preview(_ deploy: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
+    var transaction = StoreTransaction(base: try await currentView())
+    let outcome = try deploy.apply(to: &transaction, Deploy.Context(sealer: sealer, now: store.now(), isDryRun: true))
+    let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
+    let findings = outcome.findings + placement.findings
+    let view = transaction.view
+    return .with {
+      $0.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
+      $0.findings = findings.map(\.wire)
+      $0.changes = findings.filter(\.isChange).map(\.text)
+      $0.warnings = findings.filter { [.missingExternal, .unplaceable].contains($0.kind) }.map(\.text)
+      $0.volumes = placement.volumes.map(Self.answer)
+    }
+  }
+
+  private struct Committed {
+    var services: [ClusterService]
+    var findings: [Finding] = []
+    var operation: OperationID?
+  }
+
+  /// Its request record holds the ids of the services, and after a semicolon that of the operation.
+  private func commit(
+    _ method: String, requestID: String, _ makeDeploy: (StoreView) throws -> Deploy
+  ) async throws -> Committed {
+    try await store.update { transaction in
+      if let record = try transaction.outcome(of: method, requestID: requestID) {
+        let parts = record.objectID.split(separator: ";")
+        let services = try (parts.first ?? "").split(separator: ",").map { try transaction.service(of: record, id: $0) }
+        return Committed(services: services, operation: parts.dropFirst().first.map { OperationID(String($0)) })
+      }
+      let context = Deploy.Context(sealer: sealer, now: store.now())
+      let outcome = try makeDeploy(transaction.view).apply(to: &transaction, context)
+      let ids = outcome.services.map(\.rawValue).joined(separator: ",") + (outcome.operation.map { ";\($0)" } ?? "")
+      // A deploy that changes nothing writes nothing.
+      if transaction.view != transaction.base { try transaction.remember(method, requestID: requestID, object: ids) }
+      let services = outcome.services.compactMap(transaction.view.service)
+      return Committed(services: services, findings: outcome.findings, operation: outcome.operation)
+    }
+  }
+
+  /// Without what only a rollback needs: ten whole deploys would not fit one message.
+  private static func answer(_ deploy: StackDeploy) -> Warren_V1_StackDeploy {
+    var deploy = deploy
+    deploy.services = []
+    deploy.networks = []
+    deploy.secrets = []
+    deploy.volumes = []
+    return deploy.wire
+  }
+}

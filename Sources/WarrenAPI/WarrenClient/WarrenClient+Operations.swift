@@ -1,0 +1,62 @@
+import ClusterModel
+package import GRPCCore
+import SwiftProtobuf
+package import WarrenProto
+
+/// While a manager is too old for these, they throw with the reason `managersTooOld`.
+extension WarrenClient {
+  package func deleteStacks(
+    _ names: [String], withVolumes: Bool, _ options: CallOptions
+  ) async throws -> [Warren_V1_Operation] {
+    let request = Warren_V1_DeleteStacksRequest.with {
+      $0.names = names
+      $0.volumes = withVolumes
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations
+  }
+
+  /// - Parameter node: empty lets the leader choose.
+  package func startMove(
+    ofVolume name: String, to node: String, _ options: CallOptions
+  ) async throws -> Warren_V1_Operation {
+    let request = Warren_V1_StartVolumeMoveRequest.with {
+      $0.id = name
+      $0.nodeID = node
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
+  }
+
+  package func startDrain(
+    ofNode node: String, grace: Duration, _ options: CallOptions
+  ) async throws -> Warren_V1_Operation {
+    let request = Warren_V1_StartDrainRequest.with {
+      $0.nodeID = node
+      $0.drainGrace = grace.wire
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call(needing: .operations) { try await $0.startDrain(request, options: options) }.operation
+  }
+
+  package func operation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {
+    try await call(needing: .operations) { try await $0.getOperation(.with { $0.id = id }, options: options) }.operation
+  }
+
+  package func cancelOperation(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Operation {
+    try await call(needing: .operations) { try await $0.cancelOperation(.with { $0.id = id }, options: options) }
+      .operation
+  }
+
+  /// All pages, newest first.
+  package func allOperations(_ options: CallOptions) async throws -> [Warren_V1_Operation] {
+    var request = Warren_V1_ListOperationsRequest()
+    var operations: [Warren_V1_Operation] = []
+    repeat {
+      let page = try await call(needing: .operations) { try await $0.listOperations(request, options: options) }
+      operations += page.operations
+      request.page.token = page.nextPageToken
+    } while !request.page.token.isEmpty
+    return operations.sorted { Timestamp(wire: $0.meta.createdAt) > Timestamp(wire: $1.meta.createdAt) }
+  }
+}

@@ -1,0 +1,66 @@
+package import ClusterModel
+package import WarrenProto
+
+extension ClusterOperation {
+  package init(wire: Warren_V1_Operation) throws(WarrenError) {
+    let kind = try Kind(wire: wire.kind, default: nil, field: "Operation.kind")
+    self.init(id: OperationID(wire.id), kind: kind, subject: wire.subject)
+    meta = Meta(wire: wire.meta)
+    state = try State(wire: wire.state, default: nil, field: "Operation.state")
+    step = try Step(wire: wire.step, default: nil, field: "Operation.step")
+    findings = try wire.findings.map(Finding.init(wire:))
+    if !wire.errorCode.isEmpty {
+      failure = Failure(WarrenError(WarrenError.Code(rawValue: wire.errorCode) ?? .internalError, wire.error))
+    }
+    requestedNode = wire.requestedNodeID.isEmpty ? nil : NodeID(wire.requestedNodeID)
+    targetNode = wire.targetNodeID.isEmpty ? nil : NodeID(wire.targetNodeID)
+    volumes = wire.volumes
+    attempts = Int(wire.attempts)
+    drainGrace = Duration(wire: wire.drainGrace)
+    services = wire.serviceIds.map { ServiceID($0) }
+    pruned = try wire.pruned.map(ObjectName.init(wire:))
+    deletesVolumes = wire.deletesVolumes
+    copies = wire.copies.map(DataLocation.init(wire:))
+    garbage = wire.garbage.map(DataLocation.init(wire:))
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_Operation {
+    .with {
+      $0.id = id.rawValue
+      $0.meta = meta.wire
+      $0.kind = Warren_V1_OperationKind(kind)
+      $0.subject = subject
+      $0.state = Warren_V1_OperationState(state)
+      $0.step = Warren_V1_OperationStep(step)
+      $0.findings = findings.map(\.wire)
+      $0.errorCode = failure?.code.rawValue ?? ""
+      $0.error = failure?.message ?? ""
+      $0.requestedNodeID = requestedNode?.rawValue ?? ""
+      $0.targetNodeID = targetNode?.rawValue ?? ""
+      $0.volumes = volumes
+      $0.attempts = UInt32(clamping: attempts)
+      if drainGrace != .zero { $0.drainGrace = drainGrace.wire }
+      $0.serviceIds = services.map(\.rawValue)
+      $0.pruned = pruned.map(\.wire)
+      $0.deletesVolumes = deletesVolumes
+      $0.copies = copies.map(\.wire)
+      $0.garbage = garbage.map(\.wire)
+      $0.restore(unknown)
+    }
+  }
+}
+
+extension DataLocation {
+  fileprivate init(wire: Warren_V1_DataLocation) {
+    self.init(node: NodeID(wire.nodeID), dataID: wire.dataID, volume: wire.volume)
+  }
+
+  fileprivate var wire: Warren_V1_DataLocation {
+    .with {
+      $0.nodeID = node.rawValue
+      $0.dataID = dataID
+      $0.volume = volume
+    }
+  }
+}

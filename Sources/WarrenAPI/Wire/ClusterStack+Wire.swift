@@ -1,0 +1,63 @@
+package import ClusterModel
+package import WarrenProto
+
+extension ClusterStack {
+  package init(wire: Warren_V1_Stack) throws(WarrenError) {
+    self.init(name: wire.name)
+    meta = Meta(wire: wire.meta)
+    members = try wire.members.map(ObjectName.init(wire:))
+    borrowed = try wire.borrowed.map(ObjectName.init(wire:))
+    deploys = wire.deploys
+    deleting = wire.deleting
+    prunedImages = wire.prunedImages
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_Stack {
+    .with {
+      $0.name = name
+      $0.meta = meta.wire
+      $0.members = members.map(\.wire)
+      $0.borrowed = borrowed.map(\.wire)
+      $0.deploys = deploys
+      $0.deleting = deleting
+      $0.prunedImages = prunedImages
+      $0.restore(unknown)
+    }
+  }
+}
+
+extension StackDeploy {
+  package init(wire: Warren_V1_StackDeploy) throws(WarrenError) {
+    self.init(stack: wire.stack, number: wire.number)
+    meta = Meta(wire: wire.meta)
+    previous = wire.previous == 0 ? nil : wire.previous
+    restores = wire.restores == 0 ? nil : wire.restores
+    isAdopted = wire.adopted
+    changes = try wire.changes.map(ObjectName.init(wire:))
+    images = wire.images
+    services = try wire.services.map(ServiceSpec.init(wire:))
+    networks = wire.networks.map(ClusterNetwork.init(wire:))
+    secrets = try wire.secrets.map(ClusterSecret.init(wire:))
+    volumes = wire.volumes
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_StackDeploy {
+    .with {
+      $0.stack = stack
+      $0.number = number
+      $0.meta = meta.wire
+      $0.previous = previous ?? 0
+      $0.restores = restores ?? 0
+      $0.adopted = isAdopted
+      $0.changes = changes.map(\.wire)
+      $0.images = images
+      $0.services = services.map(\.wire)
+      $0.networks = networks.map(\.wire)
+      $0.secrets = secrets.map(\.wire)
+      $0.volumes = volumes
+      $0.restore(unknown)
+    }
+  }
+}

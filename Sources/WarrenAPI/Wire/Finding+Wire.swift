@@ -1,0 +1,35 @@
+package import ClusterModel
+package import WarrenProto
+
+extension ObjectName {
+  package init(wire: Warren_V1_ObjectName) throws(WarrenError) {
+    self.init(try Kind(wire: wire.kind, default: nil, field: "ObjectName.kind"), wire.name)
+  }
+
+  package var wire: Warren_V1_ObjectName {
+    .with {
+      $0.kind = Warren_V1_ObjectKind(kind)
+      $0.name = name
+    }
+  }
+}
+
+extension Finding {
+  package init(wire: Warren_V1_Finding) throws(WarrenError) {
+    self.init(
+      try Kind(wire: wire.kind, default: nil, field: "Finding.kind"), try ObjectName(wire: wire.object),
+      on: wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), text: wire.text)
+    position = wire.position
+  }
+
+  package var wire: Warren_V1_Finding {
+    .with {
+      $0.kind = Warren_V1_FindingKind(kind)
+      $0.severity = Warren_V1_Severity(severity)
+      $0.object = object.wire
+      $0.nodeID = node?.rawValue ?? ""
+      $0.position = position
+      $0.text = text
+    }
+  }
+}
