@@ -6,7 +6,7 @@ package enum ClientCommandSet {
     [
       StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
       VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,
-      EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,
+      OperationCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,
     ]
   }
 

@@ -49,6 +49,8 @@ struct ApplyPlan {
     }
     self.seeds = seeds
     request.changes = changes.map { change in .with { ($0.spec, $0.version) = (change.wanted.wire, change.old?.meta.version ?? 0) } }
+    for (index, service) in set.services.enumerated() { request.changes[index].position = service.position }
+    request.inactiveServices = set.disabledServices
     request.networks = set.networks.map(\.wire)
     request.volumes = set.volumes.map { volume in .with { ($0.name, $0.labels, $0.options) = (volume.name, volume.labels, volume.options.values) } }
     request.secrets = set.secrets.map { secret in
@@ -58,7 +60,11 @@ struct ApplyPlan {
     request.externals = set.externals.map { external in .with { ($0.kind, $0.name) = (kinds[external.kind] ?? .unspecified, external.name) } }
   }
 
-  var changesAnything: Bool { !preview.changes.isEmpty || !changes.allSatisfy(\.isNothing) }
+  /// Empty from a manager of 0.2.0.
+  private(set) var findings: [Finding] = []
+
+  /// A stack's record may change although none of its members does.
+  var changesAnything: Bool { !request.stack.isEmpty || !preview.changes.isEmpty || !changes.allSatisfy(\.isNothing) }
 
   /// Where data will live.
   var dataLines: [String] {
@@ -81,6 +87,7 @@ struct ApplyPlan {
 
   mutating func setPreview(_ preview: Warren_V1_ApplyServicesResponse) throws {
     self.preview = preview
+    findings = try preview.findings.map(Finding.init(wire:))
     for (index, service) in zip(changes.indices, preview.services) { changes[index].wanted = try ServiceSpec(wire: service.spec) }
   }
 }

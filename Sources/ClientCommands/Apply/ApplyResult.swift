@@ -16,6 +16,14 @@ struct ApplyResult: Sendable {
     oldRollout = change.old?.rollout?.wire
   }
 
+  /// - Parameter old: nil for one that was created.
+  init(old: Warren_V1_Service?, new: Warren_V1_Service) {
+    service = new
+    wasNothing = old?.spec == new.spec
+    oldID = old?.id
+    oldRollout = old?.rollout
+  }
+
   /// A service whose rollout something else has started.
   init(rolling service: Warren_V1_Service) { (self.service, wasNothing, oldID, oldRollout) = (service, false, service.id, nil) }
 
@@ -44,6 +52,9 @@ struct ApplyResult: Sendable {
     let name = service.spec.name
     if oldID == nil { return "✓ Service created: \(name)" }
     if wasNothing { return "✓ Service unchanged: \(name)" }
+    if isRolling, service.rollout.kind == .rollback {
+      return isOver ? "✓ Service rolled back: \(name)" : "Rollback of \(name) has begun"
+    }
     if isRolling, !isOver { return "Update of \(name) has begun" }
     return service.rollout.state == .staged ? "✓ Update staged: \(name)\n\(service.whatNext.dropLast())" : "✓ Service updated: \(name)"
   }

@@ -9,6 +9,8 @@ struct ApplyWait {
   let timeout: Duration
   /// The services that others need to have completed.
   var jobs: Set<String> = []
+  /// The stack, if an error should advise its rollback.
+  var stack: String?
 
   /// - Parameter done: told of each that came to it.
   /// - Throws: why the first of those did not come to it that did not, when all have been waited for; what kept the others is printed.
@@ -78,10 +80,14 @@ struct ApplyWait {
     var progress = ServiceProgress(name: service.spec.name, goal: .running(replicas: replicas))
     progress.waitsForCompletion = jobs.contains(service.spec.name)
     if result.isRolling {
-      result = result.followed(by: try await RolloutWait(client: client, timeout: timeout, makePrinter: makePrinter).wait(for: service))
+      var rollout = RolloutWait(client: client, timeout: timeout, makePrinter: makePrinter)
+      rollout.stack = stack
+      result = result.followed(by: try await rollout.wait(for: service))
       if !progress.waitsForCompletion { return result }
     }
-    try await ConvergenceWait(client: client, serviceID: service.id, timeout: timeout, makePrinter: makePrinter).wait(for: progress)
+    var convergence = ConvergenceWait(client: client, serviceID: service.id, timeout: timeout, makePrinter: makePrinter)
+    convergence.stack = stack
+    try await convergence.wait(for: progress)
     return result
   }
 }

@@ -12,8 +12,6 @@ struct DeployTarget {
   /// By their declared names.
   var services: [String: (service: ClusterService, answer: Warren_V1_Service)] = [:]
   var filledVolumes: Set<String> = []
-  /// The stack's services that its file no longer has.
-  var orphans: [String] = []
 
   /// - Parameter images: the images that were built, by service.
   func adapt(_ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions) throws -> (
@@ -22,10 +20,12 @@ struct DeployTarget {
     let paths = try LocalPaths(
       declared, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)
     var (set, warnings) = (paths.set, [String]())
-    if !orphans.isEmpty { warnings.append("the file no longer has \(orphans.joined(separator: ", ")); --prune deletes what it does not have") }
+    let builders = Dictionary(declared.services.filter { $0.build != nil }.map { ($0.spec.task.container.image, $0) }) {
+      first, _ in first
+    }
     for (index, service) in declared.services.enumerated() {
       var spec = set.services[index].spec
-      if let image = builtImage(of: service, in: declared, images) {
+      if let image = builtImage(of: service, among: builders, images) {
         (spec.task.container.image, spec.task.container.options.pullPolicy) = (image, .never)
       } else if service.build?.repository == spec.task.container.image, !deploying.build {
         let message = "service \(spec.name) has build and no image; deploy with --build, or name an image"
@@ -40,9 +40,11 @@ struct DeployTarget {
   }
 
   /// The one of this deploy, else that of an earlier one. A service may use the image that a sibling builds.
-  private func builtImage(of service: DeclaredService, in set: DocumentSet, _ images: [String: String]) -> String? {
-    let sibling = set.services.first { $0.build != nil && $0.spec.task.container.image == service.spec.task.container.image }
-    let builder = service.build == nil ? sibling : service
+  /// - Parameter builders: by image, the first service that builds it.
+  private func builtImage(
+    of service: DeclaredService, among builders: [String: DeclaredService], _ images: [String: String]
+  ) -> String? {
+    let builder = service.build == nil ? builders[service.spec.task.container.image] : service
     guard let builder, let build = builder.build else { return nil }
     let earlier = services[builder.spec.name]?.service.spec.task.container.image
     return images[builder.spec.name] ?? (earlier?.hasPrefix(build.repository + ":") == true ? earlier : nil)
@@ -77,10 +79,8 @@ extension DeployTarget {
     self.nodes = nodes
     let names = declared.services.map(\.spec.name) + (prunes ? declared.disabledServices : [])
     var found: [Warren_V1_Service] = []
-    if let stack = declared.stack {
+    if declared.stack != nil {
       found = try await client.allServices(options)
-      let known = Set((names + declared.disabledServices).map { $0.lowercased() })
-      orphans = found.filter { !prunes && $0.stack == stack && !$0.deleting && !known.contains($0.spec.name.lowercased()) }.map(\.spec.name)
     } else {
       for name in names {
         do { found.append(try await client.service(name, options)) } catch let error where ErrorKind(error) == .notFound {}

@@ -4,7 +4,7 @@ import Manifests
 import WarrenAPI
 import WarrenProto
 
-/// Makes the cluster what files declare, in one transaction: the work of `apply` and `stack deploy`.
+/// Sends what files declare to the managers, and shows their plan or its progress: `apply` and `stack deploy`.
 struct Deployment {
   let declared: DocumentSet
   let deploying: DeployOptions
@@ -57,6 +57,8 @@ struct Deployment {
     try set.requiredFeatureLevel.require(ofManagersAmong: target.nodes)
     var plan = ApplyPlan(set, seeds: seeds, target: target)
     if prunes { plan.request.pruneStack = set.stack ?? "" }
+    let storesStacks = (try? FeatureLevel.operations.require(ofManagersAmong: target.nodes)) != nil
+    if storesStacks { plan.request.stack = set.stack ?? "" }
     if !isQuiet {
       Self.print(set.notes.dropFirst(declared.notes.count), as: "note: ")
       Self.print(set.warnings.dropFirst(declared.warnings.count), as: "warning: ")
@@ -66,6 +68,10 @@ struct Deployment {
     var request = plan.request
     request.dryRun = true
     try plan.setPreview(try await send(request, client))
+    let orphans = plan.findings.filter { $0.kind == .orphaned }.map(\.object.name).joined(separator: ", ")
+    if !isQuiet, set.stack != nil, !orphans.isEmpty {
+      Terminal.note("warning: the file no longer has \(orphans); --prune deletes what it does not have")
+    }
     return plan
   }
 
@@ -78,7 +84,10 @@ struct Deployment {
         }
         Terminal.write(SafeText.lines(try change.description(tasks: tasks)))
       }
-      for line in plan.preview.changes + plan.dataLines + plan.socketLines { Terminal.line(TextTable.singleLine(line)) }
+      let pruned = plan.findings.filter { $0.kind == .pruned }.map(\.text)
+      for line in plan.preview.changes + pruned + plan.dataLines + plan.socketLines {
+        Terminal.line(TextTable.singleLine(line))
+      }
     } else {
       try write(plan.preview)
     }
@@ -90,29 +99,22 @@ struct Deployment {
     response.services = plan.changes.compactMap(\.answer)
     if plan.changesAnything {
       // With something missing the deploy fails, and should leave no volume behind.
-      if !plan.preview.warnings.contains(where: { $0.hasPrefix("the external") }) {
+      if !plan.findings.contains(where: { $0.kind == .missingExternal }) {
         for seed in plan.seeds { try await client.fill(seed, among: plan.preview.volumes, options) }
       }
-      response.services = try await send(plan.request, client).services
+      let committed = try await send(plan.request, client)
+      response.services = committed.services
+      response.operationID = committed.operationID
+      response.previousDeploy = committed.previousDeploy
     }
     for warning in plan.preview.warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
     let results = zip(plan.changes, response.services).map { ApplyResult(change: $0, service: $1) }
-    if isText {
-      for change in plan.preview.changes { Terminal.line(TextTable.singleLine("✓ \(change.prefix(1).uppercased())\(change.dropFirst())")) }
-      // One whose tasks are replaced is not yet what it is to be.
-      for result in results where waiting.detach || result.isThere || !result.isRolling { Terminal.line(result.line(isOver: !waiting.detach)) }
-      for line in response.services.flatMap(\.assignedPortLines) { Terminal.line(line) }
-    } else {
-      try write(response)
-    }
-    if !waiting.detach {
-      let jobs = Set(response.services.flatMap(\.spec.startsAfterCompletion))
-      let pending = results.filter { !$0.isThere || jobs.contains($0.service.spec.name) }
-      try await ApplyWait(client: client, timeout: options.convergenceTimeout, jobs: jobs).wait(for: pending) { [isText] result in
-        if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
-      }
-    }
-    if prunes, let stack = declared.stack {
+    var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
+    if response.previousDeploy != 0 { report.stackToRollBack = declared.stack }
+    if isText { DeployReport.printChanges(plan.preview.changes) } else { try write(response) }
+    report.printServices(results)
+    try await report.finish(results, findings: plan.findings, operation: response.operationID)
+    if prunes, let stack = declared.stack, plan.request.stack.isEmpty {
       try await StackMembers(stack, client, options).prune(keeping: plan.request, waits: !waiting.detach, isText: isText)
     }
   }
@@ -135,11 +137,5 @@ extension DocumentSet {
   fileprivate var requiredFeatureLevel: FeatureLevel {
     if stack != nil || !volumes.isEmpty || !secrets.isEmpty || !externals.isEmpty { return .stacks }
     return services.map(\.spec.requiredFeatureLevel).max() ?? .base
-  }
-}
-
-extension Warren_V1_Service {
-  var assignedPortLines: [String] {
-    spec.task.ports.filter(\.assigned).map { "  Port \($0.containerPort) of \(spec.name) is published as \($0.hostPort)" }
   }
 }

@@ -37,7 +37,10 @@ struct ContextRevoke: AsyncParsableCommand {
         if let context { try await check(context, client) }
         _ = try await client.call { try await $0.revokeCertificate(request, options: options.callOptions) }
       }
-    } catch let error as WarrenError where error.code == .unauthenticated && error.message.hasPrefix("certificate \(request.serial) ") {
+    } catch let error as WarrenError where error.reason == .certificateRevoked {
+      guard case .managers(_, let own) = try await options.target(), own.certificate.serialText == request.serial else {
+        throw error
+      }
       // Its own: the connection was cut before the answer, and the next attempt was refused for it.
     }
     Terminal.line("✓ Certificate revoked: \(request.serial)")

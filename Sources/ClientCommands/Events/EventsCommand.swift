@@ -6,7 +6,7 @@ import WarrenProto
 
 struct EventsCommand: AsyncParsableCommand {
   enum Kind: String, Choice {
-    case node, service, task, secret, config, registry, network, volume
+    case node, service, task, secret, config, registry, network, volume, stack, operation
 
     var wire: Warren_V1_ObjectKind {
       switch self {
@@ -18,6 +18,8 @@ struct EventsCommand: AsyncParsableCommand {
       case .registry: .registry
       case .network: .network
       case .volume: .volume
+      case .stack: .stack
+      case .operation: .operation
       }
     }
   }

@@ -11,7 +11,9 @@ struct NodeDrain: AsyncParsableCommand {
     commandName: "drain", abstract: "Move a node's tasks to other nodes, and place no new ones there.",
     discussion: example(
       "warren node drain edge-3", "warren node drain edge-3 --deadline 1m",
-      note: "Where possible a task runs until its replacement does. 'warren node activate' ends the drain."))
+      note: "Where possible a task runs until its replacement does. 'warren node activate' ends the drain. "
+        + "The managers finish it without this command; run it again to follow. "
+        + "Ctrl-C cancels it only while volumes move."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @Option(
@@ -24,39 +26,77 @@ struct NodeDrain: AsyncParsableCommand {
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var format: OutputOptions
 
+  private var grace: Duration { deadline ?? .seconds(300) }
+
   func run() async throws {
     try await options.withClient { client in
-      let reasons = moveVolumes ? try await moveAllVolumes(client) : [:]
-      let grace = deadline ?? .seconds(300)
-      let tasks = waiting.detach ? [] : try await client.allTasks(service: "", node: id, currentOnly: false, options.callOptions)
-      var request = Warren_V1_UpdateNodeRequest()
-      request.id = id
-      request.availability = .drain
-      request.drainGrace = grace.wire
-      let node = try await client.call { [request] in try await $0.updateNode(request, options: options.callOptions) }.node
-      if !waiting.detach { try await client.showDrain(of: node.id, timeout: options.timeout ?? Self.patience(grace, tasks)) }
+      var findings: [Finding] = []
+      if moveVolumes {
+        guard let moved = try await drainWithVolumes(client) else {
+          let node = try await readNode(client)
+          return try format.print(node, id: node.id, text: "Drain of \(node.id) has begun; its volumes move first\n")
+        }
+        findings = moved
+      }
+      let node = moveVolumes ? try await readNode(client) : try await setDraining(client)
+      if !waiting.detach { try await wait(for: node.id, moved: findings.filter { $0.kind == .moved }, client) }
+      let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
-      if format.quiet, format.output == .table { return Terminal.line(node.id) }
       let text = waiting.detach ? "✓ Node is draining: \(node.id)\n" : "✓ Node drained: \(node.id)\n"
-      Terminal.write(try Output.render(node, text: text, format: format.output))
+      try format.print(node, id: node.id, text: text)
     }
   }
 
-  /// - Returns: by name, why a volume cannot move.
-  private func moveAllVolumes(_ client: WarrenClient) async throws -> [String: String] {
-    let node = try await client.call { try await $0.getNode(.with { $0.id = id }, options: options.callOptions) }.node.id
-    var (moved, reasons): ([String], [String: String]) = ([], [:])
-    for volume in try await client.allVolumes(options.callOptions).volumes where volume.nodeID == node && !moved.contains(volume.name) {
-      do {
-        let result = try await client.moveVolume(volume.name, to: "", options.streamOptions)
-        Terminal.write(result.text, to: format.output == .table && !format.quiet ? .output : .error)
-        moved += result.names
-      } catch let error as WarrenError where error.code == .failedPrecondition {
-        reasons[volume.name] = error.message
+  /// - Returns: what was moved and what stays, once the node drains; nil when the managers go on with it alone.
+  private func drainWithVolumes(_ client: WarrenClient) async throws -> [Finding]? {
+    do {
+      let start = { try await client.startDrain(ofNode: id, grace: grace, options.callOptions) }
+      if waiting.detach {
+        _ = try await start()
+        return nil
+      }
+      let operation = try await OperationWait(client: client, timeout: options.timeout).run(start)
+      printMoves(operation.findings)
+      try operation.requireSuccess()
+      return operation.findings
+    } catch let error as WarrenError where error.reason == .managersTooOld {
+      let findings = try await client.moveAllVolumes(from: try await readNode(client).id, options)
+      printMoves(findings)
+      _ = try await setDraining(client)
+      return findings
+    }
+  }
+
+  private func printMoves(_ findings: [Finding]) {
+    for finding in findings {
+      if finding.kind == .moved, let node = finding.node {
+        let isText = format.output == .table && !format.quiet
+        Terminal.write("✓ Volume moved to \(node): \(finding.object.name)\n", to: isText ? .output : .error)
+      } else if finding.severity == .warning {
+        finding.printNote()
       }
     }
-    if !waiting.detach { try await client.awaitUsers(of: moved, options) }
-    return reasons
+  }
+
+  private func readNode(_ client: WarrenClient) async throws -> Warren_V1_Node {
+    try await client.call { try await $0.getNode(.with { $0.id = id }, options: options.callOptions) }.node
+  }
+
+  private func setDraining(_ client: WarrenClient) async throws -> Warren_V1_Node {
+    let request = Warren_V1_UpdateNodeRequest.with {
+      $0.id = id
+      $0.availability = .drain
+      $0.drainGrace = grace.wire
+    }
+    return try await client.call { try await $0.updateNode(request, options: options.callOptions) }.node
+  }
+
+  private func wait(for node: String, moved: [Finding], _ client: WarrenClient) async throws {
+    if !moved.isEmpty { try await client.awaitUsers(of: moved.map(\.object.name), options) }
+    let tasks = try await client.allTasks(service: "", node: node, currentOnly: false, options.callOptions)
+    let timeout = options.timeout ?? Self.patience(grace, tasks)
+    let stopped = WarrenError(.cancelled, "stopped waiting; the drain of \(node) goes on; see: warren task list")
+    try await untilInterrupted(with: stopped) { try await client.showDrain(of: node, timeout: timeout) }
   }
 
   private func sayWhatStays(on node: String, _ reasons: [String: String], _ client: WarrenClient) async throws {

@@ -22,6 +22,8 @@ struct ConvergenceWait {
   let serviceID: String
   let timeout: Duration
   var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
+  /// The stack that is being deployed, if it has a deploy to return to.
+  var stack: String?
 
   /// Throws `deadlineExceeded` (with the reasons), `cancelled` after Ctrl-C, `internalError` when a task has given up, `notFound` when
   /// somebody else has deleted the service.
@@ -155,6 +157,7 @@ struct ConvergenceWait {
     WarrenError(
       .internalError,
       "\(task.displayName) failed and its restart policy allows no further attempt; \(task.status.message); see 'warren service logs \(task.serviceName)'"
+        + (stack.map { ", or go back with 'warren stack rollback \($0)'" } ?? "")
     )
   }
 }

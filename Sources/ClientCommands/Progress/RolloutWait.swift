@@ -12,6 +12,8 @@ struct RolloutWait {
   let client: WarrenClient
   let timeout: Duration
   var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
+  /// The stack that is being deployed, if it has a deploy to return to.
+  var stack: String?
 
   /// - Returns: the service as it is then.
   /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the last lines of the container
@@ -74,7 +76,9 @@ struct RolloutWait {
       switch rollout.state {
       case .completed where isUndone:
         throw WarrenError(
-          .failedPrecondition, "the update of \(name) was rolled back; \(rollout.message); it is at revision \(rollout.toRevision) again")
+          .failedPrecondition,
+          "the update of \(name) was rolled back; \(rollout.message); it is at revision \(rollout.toRevision) again"
+            + (stack.map { "; return the rest of the stack with 'warren stack rollback \($0)'" } ?? ""))
       case .completed, .staged: return service
       case .promoted where reasons.isEmpty: return service
       case .paused:
@@ -83,7 +87,7 @@ struct RolloutWait {
         throw WarrenError(
           .failedPrecondition,
           "the \(what) of \(name) is paused; \(rollout.message); go on with 'warren service resume \(name)' or back with "
-            + "'warren service rollback \(name)'")
+            + (stack.map { "'warren stack rollback \($0)'" } ?? "'warren service rollback \(name)'"))
       default:
         // No stream tells of a service's rollout, and one takes seconds at least: five looks a second cost less than another watch.
         try await Task.sleep(for: .milliseconds(200))
@@ -95,9 +99,11 @@ struct RolloutWait {
   private func reasons(why service: Warren_V1_Service) async throws -> [String] {
     let tasks = try await client.allTasks(service: service.id, currentOnly: true, .defaults)
     let wanted = tasks.filter { $0.desiredState == .running && $0.revision == service.revision }
-    return wanted.filter { !$0.status.isUp || $0.standby != $0.status.standby }.map {
+    let held = service.waitingFor.isEmpty ? [] : ["\(service.spec.name) \(service.waitingWords)"]
+    let slow = wanted.filter { !$0.status.isUp || $0.standby != $0.status.standby }.map {
       "\($0.displayName): \($0.status.words)"
     }
+    return held + slow
   }
 
   /// What the log of the task that failed last said, as it was kept with the rollout.

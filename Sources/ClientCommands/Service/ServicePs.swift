@@ -20,9 +20,10 @@ struct ServicePs: AsyncParsableCommand {
         let nodes = try await client.allNodes(options.callOptions)
         let text = try Output.render(
           tasks, rows: TaskRow.rows(tasks, nodes: nodes), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
-        guard tasks.isEmpty, format.output == .table, !format.quiet else { return text }
+        guard format.output == .table, !format.quiet else { return text }
         let service = try await client.call { try await $0.getService(.with { $0.id = name }, options: options.callOptions) }.service
-        return service.waitingFor.isEmpty ? text : "No tasks yet: \(service.spec.name) \(service.waitingWords)\n"
+        if service.waitingFor.isEmpty { return text }
+        return (tasks.isEmpty ? "No tasks yet: " : text + "The update of ") + "\(service.spec.name) \(service.waitingWords)\n"
       }
     }
   }

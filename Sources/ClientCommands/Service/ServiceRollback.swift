@@ -3,6 +3,7 @@ import ClusterModel
 import CommandKit
 import GRPCCore
 import WarrenAPI
+import WarrenProto
 
 struct ServiceRollback: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -25,11 +26,25 @@ struct ServiceRollback: AsyncParsableCommand {
     try await options.withClient { client in
       let old = try await client.service(name, options.callOptions)
       let service = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
+      try await noteHeldDependants(of: service, client)
       if !waiting.detach { try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service) }
       if format.quiet, format.output == .table { return Terminal.line(service.id) }
       let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
       let text = "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"
       Terminal.write(try Output.render(service, text: text, format: format.output))
+    }
+  }
+
+  private func noteHeldDependants(of job: Warren_V1_Service, _ client: WarrenClient) async throws {
+    guard job.spec.task.restart.condition != .any else { return }
+    for service in try await client.allServices(options.callOptions) {
+      let awaited = service.awaitedJobs.first { $0.revision == service.revision && $0.jobID == job.id }
+      guard let awaited, awaited.jobRevision != job.revision else { continue }
+      let advice = service.stack.map { "warren stack rollback \($0)" } ?? "warren service rollback \(service.spec.name)"
+      Terminal.note(
+        TextTable.singleLine(
+          "note: the update of \(service.spec.name) still waits for revision \(awaited.jobRevision) of "
+            + "\(job.spec.name); to take it back too: \(advice)"))
     }
   }
 }

@@ -5,5 +5,8 @@ struct StackCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "stack", abstract: "Run applications from Compose files.",
     discussion: example("warren stack deploy", "warren stack deploy -c compose.yaml shop", "warren stack ps shop"),
-    subcommands: [StackDeploy.self, StackList.self, StackServices.self, StackPs.self, StackLogs.self, StackConfig.self, StackDelete.self])
+    subcommands: [
+      StackDeployCommand.self, StackList.self, StackInspect.self, StackServices.self, StackPs.self, StackLogs.self,
+      StackConfig.self, StackHistory.self, StackRollback.self, StackDelete.self,
+    ])
 }

@@ -3,29 +3,64 @@ import ClusterModel
 import CommandKit
 import SwiftProtobuf
 import WarrenAPI
+import WarrenProto
 
 struct StackDelete: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "delete", abstract: "Delete stacks with their services, networks, secrets and configs.",
-    discussion: example("warren stack delete shop", "warren stack delete shop --volumes", note: "Volumes are kept. Nothing external is deleted."),
+    discussion: example(
+      "warren stack delete shop", "warren stack delete shop --volumes",
+      note: "Volumes are kept. Nothing external is deleted. Once begun, the managers finish it without this command."),
     aliases: ["rm", "remove", "down"])
 
   @Argument(help: "Names of stacks.") var names: [String]
   @Flag(help: "Also delete their volumes, with the data.") var volumes = false
+  @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
+  private var isText: Bool { format.output == .table && !format.quiet }
+
   func run() async throws {
     try await options.withClient { client in
-      // A wrong name is reported before anything is deleted.
-      var stacks: [StackMembers] = []
-      for name in names { stacks.append(try await StackMembers(name, client, options)) }
-      if let missing = stacks.first(where: \.isEmpty) { throw WarrenError.noStack(missing.name) }
-      for stack in stacks {
-        try await stack.delete(withVolumes: volumes, isText: format.output == .table && !format.quiet)
-        try format.print(
-          Google_Protobuf_Struct(fields: ["name": .init(stringValue: stack.name)]), id: stack.name, text: "✓ Stack deleted: \(stack.name)\n")
+      do {
+        let operations = try await client.deleteStacks(names, withVolumes: volumes, options.callOptions)
+        var failure: WarrenError?
+        for operation in operations {
+          failure = try await follow(operation, client) ?? failure
+        }
+        if let failure { throw failure }
+      } catch let error as WarrenError where error.reason == .managersTooOld && !waiting.detach {
+        try await deleteMemberByMember(client)
       }
     }
+  }
+
+  /// - Returns: why it failed. The other stacks are still reported.
+  private func follow(_ started: Warren_V1_Operation, _ client: WarrenClient) async throws -> WarrenError? {
+    if waiting.detach {
+      try report(started.subject, as: "Deletion of stack \(started.subject) has begun\n")
+      return nil
+    }
+    let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
+    operation.printCleanup(isText: isText)
+    if operation.failure == nil { try report(operation.subject) }
+    return operation.failure?.error
+  }
+
+  private func deleteMemberByMember(_ client: WarrenClient) async throws {
+    // A wrong name is reported before anything is deleted.
+    var stacks: [StackMembers] = []
+    for name in names { stacks.append(try await StackMembers(name, client, options)) }
+    if let missing = stacks.first(where: \.isEmpty) { throw WarrenError.noStack(missing.name) }
+    for stack in stacks {
+      try await stack.delete(withVolumes: volumes, isText: isText)
+      try report(stack.name)
+    }
+  }
+
+  private func report(_ name: String, as text: String? = nil) throws {
+    let message = Google_Protobuf_Struct(fields: ["name": .init(stringValue: name)])
+    try format.print(message, id: name, text: text ?? "✓ Stack deleted: \(name)\n")
   }
 }

@@ -8,7 +8,9 @@ import WarrenProto
 struct VolumeExport: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "export", abstract: "Write a volume's data to a tar archive on this machine.",
-    discussion: example("warren volume export pgdata pgdata.tar --stop", "warren volume export uploads - | zstd >uploads.tar.zst"))
+    discussion: example(
+      "warren volume export pgdata pgdata.tar --stop", "warren volume export uploads - | zstd >uploads.tar.zst",
+      note: "With --stop the users start again when it ends, also if it is cut off or not read for a minute."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file: String

@@ -8,8 +8,9 @@ struct VolumeMove: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "move", abstract: "Stop a volume's users, copy it to another node, verify it, and start them there.",
     discussion: example(
-      "warren volume move pgdata --to edge-2",
-      note: "Volumes that a task uses together move together. If the move is interrupted, they stay where they were."))
+      "warren volume move pgdata --to edge-2", "warren volume move pgdata --detach",
+      note: "Volumes that a task uses together move together. The managers finish the move without this command; "
+        + "run it again to follow. Ctrl-C cancels the move, and the volumes stay where they were."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @Option(help: ArgumentHelp("The node (default: the fitting one with the fewest tasks).", valueName: "id"), completion: .nodeNames) var to = ""
@@ -19,10 +20,34 @@ struct VolumeMove: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      let moved = try await client.moveVolume(name, to: to, options.streamOptions)
+      var moved: Warren_V1_MoveVolumeProgress
+      do {
+        let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
+        let wait = OperationWait(client: client, timeout: options.timeout)
+        let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
+        for finding in operation.findings where finding.severity == .warning { finding.printNote() }
+        try operation.requireSuccess()
+        moved = Warren_V1_MoveVolumeProgress(operation)
+        if !operation.isFinished {
+          return try format.print(moved, id: name, text: "Move of \(name) to \(moved.nodeID) has begun\n")
+        }
+      } catch let error as WarrenError where error.reason == .managersTooOld {
+        moved = try await client.moveVolume(name, to: to, options.streamOptions)
+      }
       if !waiting.detach { try await client.awaitUsers(of: moved.names, options) }
-      try format.print(moved, id: name, text: moved.names.isEmpty ? "✓ Volume is on \(moved.nodeID) already: \(name)\n" : moved.text)
+      let text = moved.names.map { "✓ Volume moved to \(moved.nodeID): \($0)\n" }.joined()
+      try format.print(moved, id: name, text: text.isEmpty ? "✓ Volume is on \(moved.nodeID) already: \(name)\n" : text)
     }
+  }
+}
+
+extension Warren_V1_MoveVolumeProgress {
+  /// What `volume move` prints as JSON.
+  fileprivate init(_ operation: ClusterOperation) {
+    self.init()
+    names = operation.volumes
+    nodeID = operation.targetNode?.rawValue ?? ""
+    step = operation.isFinished ? "done" : "\(operation.step)"
   }
 }
 

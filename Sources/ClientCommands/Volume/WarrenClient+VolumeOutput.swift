@@ -14,22 +14,6 @@ extension WarrenClient {
     }
   }
 
-  /// With a progress bar.
-  /// - Parameter node: empty lets the manager choose.
-  func moveVolume(_ name: String, to node: String, _ options: CallOptions) async throws -> Warren_V1_MoveVolumeProgress {
-    let bar = TransferBar(name)
-    defer { bar.finish() }
-    return try await stream { stub in
-      try await stub.moveVolume(.with { ($0.id, $0.nodeID) = (name, node) }, options: options) { response in
-        for try await progress in response.messages {
-          if progress.step == "done" { return progress }
-          bar.show(progress.step, progress.doneBytes, of: progress.totalBytes)
-        }
-        throw WarrenError(.unavailable, "the move of volume \(name) was cut off; 'warren volume list' says where it is")
-      }
-    }
-  }
-
   /// Only a node that has the image knows them, so call it when the service runs.
   func noteAnonymousVolumes(of service: Warren_V1_Service, _ options: CallOptions) async throws {
     let paths = Set(try await allTasks(service: service.id, currentOnly: true, options).flatMap(\.status.anonymousVolumes)).sorted()
@@ -58,8 +42,4 @@ extension WarrenClient {
             + "to use that: warren volume adopt \(volume.id)"))
     }
   }
-}
-
-extension Warren_V1_MoveVolumeProgress {
-  var text: String { names.map { "✓ Volume moved to \(nodeID): \($0)\n" }.joined() }
 }

@@ -10,6 +10,8 @@ package struct DeclaredService {
   /// Of the Compose file that it is from.
   var project: ComposeProject?
 
+  /// `compose.yaml:3:5`.
+  package var position: String { place.description }
   package var isFromCompose: Bool { project != nil }
 }
 

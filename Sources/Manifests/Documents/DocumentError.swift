@@ -4,6 +4,8 @@ import Yams
 package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertible {
   let place: Place
   let message: String
+  /// The YAML parser refused it.
+  private(set) var isSyntax = false
 
   package var description: String { "\(place): \(message)" }
 
@@ -29,5 +31,7 @@ package struct DocumentError: Error, Hashable, Comparable, CustomStringConvertib
     case .reader(let problem, _, _, _): self.init(Place(file: file), "this is not YAML; \(problem); see https://yaml.org")
     default: self.init(Place(file: file), "this is not YAML; \(error)")
     }
+    if case .duplicatedKeysInMapping = error { return }
+    isSyntax = true
   }
 }

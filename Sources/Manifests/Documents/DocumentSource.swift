@@ -24,13 +24,12 @@ package struct DocumentSource {
   /// Adds the invisible character that may have caused an error. Text copied from a web page has no-break spaces.
   func explaining(_ error: DocumentError) -> DocumentError {
     let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
-    let isSyntax = error.message.hasPrefix("this is not YAML")
     for (number, line) in zip(1..., lines) {
       let isNear = (0...1).contains(error.place.line - number)
       let cause: String
       if line.contains("\u{A0}"), number == error.place.line || line.prefixMatch(of: /[ -]*([\w.-]+:)?\u{A0}/) != nil {
         cause = "a no-break space (U+00A0), which YAML reads as a letter"
-      } else if isSyntax, isNear, line.contains("\t") {
+      } else if error.isSyntax, isNear, line.contains("\t") {
         cause = "a tab, which YAML does not allow there"
       } else {
         continue

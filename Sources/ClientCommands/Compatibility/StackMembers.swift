@@ -4,7 +4,7 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// The objects that carry a stack's label. A stack is nothing more than these.
+/// Deletes and prunes a stack in a cluster that still has a manager of 0.2.0, where a stack is only a label.
 struct StackMembers {
   let name: String
   private let client: WarrenClient

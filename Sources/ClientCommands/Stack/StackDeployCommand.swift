@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandKit
 import Manifests
 
-struct StackDeploy: AsyncParsableCommand {
+struct StackDeployCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "deploy", abstract: "Create or update a stack from Compose files, and wait until it runs.",
     discussion: example(

@@ -1,0 +1,53 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct StackHistory: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "history", abstract: "List the deploys of a stack that are kept, the newest first.",
+    discussion: example("warren stack history shop", "warren stack rollback shop --to 3"))
+
+  @Argument(help: "Name of the stack.") var name: String
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["DEPLOY", "STATUS", "AGE", "CHANGES"]
+    static let emptyText = "No deploys found"
+    private static let mostChanges = 5
+
+    let deploy: Warren_V1_StackDeploy
+    let current: Warren_V1_StackDeploy?
+
+    var identifier: String { "\(deploy.number)" }
+    var cells: [String] { [identifier, status, TimeText.age(of: deploy.meta.createdAt), changes] }
+
+    private var status: String {
+      deploy.number == current?.number ? "current" : deploy.number == current?.previous ? "previous" : "-"
+    }
+
+    private var changes: String {
+      if deploy.adopted { return "adopted as it ran" }
+      if deploy.restores != 0 { return "rollback to \(deploy.restores)" }
+      let words = deploy.changes.prefix(Self.mostChanges).map { change in
+        guard change.kind == .service else { return "\(change.kind) \(change.name)" }
+        return "\(change.name) (\(deploy.images[change.name] ?? "deleted"))"
+      }
+      let rest = deploy.changes.count - words.count
+      return words.joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+    }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.show(client, kinds: [.stack]) {
+        let deploys = try await client.stack(name, options.callOptions).deploys
+        return try Output.render(
+          deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) }, format: format.output,
+          quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct StackInspect: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "inspect", abstract: "Show what a stack owns, and what it only borrows.",
+    discussion: example("warren stack inspect shop", note: "'warren stack delete' never deletes what is borrowed."))
+
+  @Argument(help: "Name of the stack.") var name: String
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let stack = try await options.withClient { try await $0.stack(name, options.callOptions) }.stack
+    func section(_ title: String, _ objects: [Warren_V1_ObjectName]) -> String {
+      let lines = objects.map { "  " + TextTable.singleLine("\($0.kind) \($0.name)") + "\n" }
+      return lines.isEmpty ? "" : "\(title):\n" + lines.joined()
+    }
+    var text = "Name: \(TextTable.singleLine(stack.name))\n"
+    if let deploy = stack.deploys.last { text += "Deploy: \(deploy)\n" }
+    if stack.deleting { text += "State: being deleted\n" }
+    text += section("Members", stack.members) + section("Borrowed", stack.borrowed)
+    try format.print(stack, id: stack.name, text: text)
+  }
+}

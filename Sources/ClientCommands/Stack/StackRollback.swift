@@ -1,0 +1,41 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct StackRollback: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rollback", abstract: "Return a stack's services, secrets and configs to an earlier deploy.",
+    discussion: example(
+      "warren stack rollback shop", "warren stack rollback shop --to 3",
+      note: "It is one transaction. Data in volumes is not rolled back. 'warren stack history' lists the deploys."))
+
+  @Argument(help: "Name of the stack.") var name: String
+  @Option(help: ArgumentHelp("Which deploy (default: the previous one).", valueName: "number")) var to: UInt64?
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func validate() throws {
+    if to == 0 { throw ValidationError("there is no deploy 0; leave --to out for the previous one") }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      let isText = format.output == .table && !format.quiet
+      let current = try await client.stack(name, options.callOptions).deploys.first
+      let before = try await client.allServices(options.callOptions)
+      let response = try await client.rollBackStack(name, to: to, options.callOptions)
+      let findings = try response.findings.map(Finding.init(wire:))
+      if isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
+      let results = response.services.map { new in ApplyResult(old: before.first { $0.id == new.id }, new: new) }
+      let report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
+      report.printServices(results)
+      try await report.finish(results, findings: findings, operation: response.operationID)
+      let target = to ?? current?.previous ?? 0
+      let head = waiting.detach ? "Rollback of stack \(name) has begun" : "✓ Stack rolled back: \(name)"
+      try format.print(response, id: name, text: "\(head)\n  Deploy: \(current?.number ?? 0) → \(target)\n")
+    }
+  }
+}
