@@ -23,8 +23,11 @@ jobs:
     - uses: actions/checkout@v4
       with:
         fetch-depth: 0
-    - run: apt-get update && apt-get install -y --no-install-recommends make
+    - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
     - run: make test-all PARTS='${{ matrix.parts }}'
     - if: ${{ failure() }}
       uses: actions/upload-artifact@v4

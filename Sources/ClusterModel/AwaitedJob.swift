@@ -2,10 +2,11 @@
 /// revision has completed is not enough: after a rollback of the job, that is the earlier migration.
 package struct AwaitedJob: Hashable, Sendable {
   package var revision: UInt64
-  package var job: ServiceID
+  /// Its name. A job that has been deleted has not run either.
+  package var job: String
   package var jobRevision: UInt64
 
-  package init(revision: UInt64, job: ServiceID, jobRevision: UInt64) {
+  package init(revision: UInt64, job: String, jobRevision: UInt64) {
     self.revision = revision
     self.job = job
     self.jobRevision = jobRevision
@@ -20,6 +21,6 @@ extension ClusterService {
   package mutating func setAwaitedJobs(_ jobs: [ClusterService]) {
     let revision = revision
     awaitedJobs.removeAll { $0.revision == revision }
-    awaitedJobs += jobs.map { AwaitedJob(revision: revision, job: $0.id, jobRevision: $0.revision) }
+    awaitedJobs += jobs.map { AwaitedJob(revision: revision, job: $0.spec.name, jobRevision: $0.revision) }
   }
 }

@@ -40,13 +40,12 @@ extension ClusterService {
 
   /// Returns to an earlier template, as the revision that had it last, with that revision's image digest. If that
   /// revision is no longer kept, the template gets a new number.
-  package mutating func rollBack(toTemplate template: TaskSpec, because reason: String, at time: Timestamp) {
+  package mutating func restore(_ template: TaskSpec, as kind: Rollout.Kind, at time: Timestamp) {
     if waitsToStart || template == spec.task {
       spec.task = template
       return
     }
-    change(to: revisions.last { $0.task == template }?.number ?? nextRevision, template, .rollback, at: time)
-    rollout?.message = reason
+    change(to: revisions.last { $0.task == template }?.number ?? nextRevision, template, kind, at: time)
   }
 
   /// - Parameter number: nil for the revision before this one.

@@ -113,7 +113,7 @@ extension ManagerAPI {
     var answer = service.wire
     // Ten templates each would make a list of services ten times as large.
     if isListed { answer.revisions = [] }
-    answer.waitingFor = view.blockers(of: service).map(\.spec.name)
+    answer.waitingFor = view.blockers(of: service)
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)

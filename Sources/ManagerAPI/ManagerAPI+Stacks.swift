@@ -25,9 +25,10 @@ extension ManagerAPI {
   package func rollBackStack(
     request: Warren_V1_RollBackStackRequest, context: ServerContext
   ) async throws -> Warren_V1_RollBackStackResponse {
-    let number = request.to == 0 ? nil : request.to
+    let from = request.from == 0 ? nil : request.from
+    let to = request.to == 0 ? nil : request.to
     let outcome = try await commit("RollBackStack", requestID: request.requestID) { view in
-      try Deploy(rollingBack: request.name, to: number, in: view, sealer: sealer, newID: newServiceID)
+      try Deploy(rollingBack: request.name, from: from, to: to, in: view, sealer: sealer, newID: newServiceID)
     }
     let view = store.view
     return .with {
@@ -45,7 +46,11 @@ extension ManagerAPI {
     let stack = try view.findStack(request.name)
     return .with {
       $0.stack = stack.wire
-      $0.deploys = view.deploys(of: stack).reversed().map(Self.answer)
+      $0.deploys = view.deploys(of: stack).reversed().map { deploy in
+        var answer = Self.answer(deploy)
+        answer.failed = view.hasFailed(deploy, of: stack)
+        return answer
+      }
     }
   }
 

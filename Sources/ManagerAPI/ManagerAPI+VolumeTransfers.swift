@@ -89,7 +89,8 @@ extension ManagerAPI {
     try await context.whileConnected {
       guard request.stop else { return try await send(volume) }
       if store.view.supports(.operations) {
-        return try await ExportStop(store: store, activity: activity).read(volume, send: send)
+        let stop = ExportStop(store: store, activity: activity)
+        return try await stop.read(volume, leaseID: request.leaseID, send: send)
       }
       try await store.withLockedVolumes("exported", in: overview().term) {
         [try $0.view.findVolume(volume.id.rawValue)]
@@ -97,6 +98,13 @@ extension ManagerAPI {
         for volume in $0 { try await send(volume) }
       }
     }
+  }
+
+  package func renewExport(
+    request: Warren_V1_RenewExportRequest, context: ServerContext
+  ) -> Warren_V1_RenewExportResponse {
+    activity.renewLease(request.leaseID)
+    return .init()
   }
 
   package func importVolume(

@@ -40,13 +40,16 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   /// Shared with the operations that this manager carries out while it leads.
   let activity: OperationActivity
   let newServiceID: @Sendable () -> ServiceID
+  /// Reaches the volumes of the local node and of `workers`, unless another is given.
+  package let copier: VolumeCopier
 
   package init(
     store: ClusterStore, log: any ReplicatedLog, overview: @escaping @Sendable () -> RaftOverview = { .alone },
     rollCall: @escaping @Sendable () async -> RaftOverview = { .alone }, identity: Identity,
     localNode: (any NodeOperations)?,
     workers: ConnectedWorkers = ConnectedWorkers(), nodes: NodeAdmission? = nil, common: CommonSettings? = nil,
-    activity: OperationActivity = OperationActivity(), newServiceID: @escaping @Sendable () -> ServiceID = { .random() }
+    activity: OperationActivity = OperationActivity(), copier: VolumeCopier? = nil,
+    newServiceID: @escaping @Sendable () -> ServiceID = { .random() }
   ) {
     self.store = store
     self.log = log
@@ -58,6 +61,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     self.nodes = nodes
     self.common = common
     self.activity = activity
+    self.copier = copier ?? VolumeCopier { ($0 == identity.node ? localNode : nil) ?? workers.operations(on: $0) }
     self.newServiceID = newServiceID
   }
 
@@ -73,8 +77,6 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     if let remote = workers.operations(on: node) { return remote }
     throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")
   }
-
-  package var copier: VolumeCopier { VolumeCopier { try? operations(on: $0, for: "") } }
 
   /// The manager that the caller is connected with.
   var asked: NodeID { if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node } }

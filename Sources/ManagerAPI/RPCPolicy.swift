@@ -96,6 +96,7 @@ struct RPCPolicy: Sendable {
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader),
     "MoveVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ExportVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "RenewExport": RPCPolicy(.admins, .forwardedToLeader),
     "ImportVolume": RPCPolicy(.admins, .forwardedToLeader),
 
     "JoinCluster": RPCPolicy(AccessRule(allowsUnauthenticated: true)),

@@ -9,8 +9,8 @@ struct ApplyWait {
   let timeout: Duration
   /// The services that others need to have completed.
   var jobs: Set<String> = []
-  /// The stack, if an error should advise its rollback.
-  var stack: String?
+  /// The command that undoes the whole deploy, if there is one.
+  var wayBack: String?
 
   /// - Parameter done: told of each that came to it.
   /// - Throws: why the first of those did not come to it that did not, when all have been waited for; what kept the others is printed.
@@ -81,12 +81,12 @@ struct ApplyWait {
     progress.waitsForCompletion = jobs.contains(service.spec.name)
     if result.isRolling {
       var rollout = RolloutWait(client: client, timeout: timeout, makePrinter: makePrinter)
-      rollout.stack = stack
+      rollout.wayBack = wayBack
       result = result.followed(by: try await rollout.wait(for: service))
       if !progress.waitsForCompletion { return result }
     }
     var convergence = ConvergenceWait(client: client, serviceID: service.id, timeout: timeout, makePrinter: makePrinter)
-    convergence.stack = stack
+    convergence.wayBack = wayBack
     try await convergence.wait(for: progress)
     return result
   }

@@ -9,8 +9,8 @@ struct DeployReport {
   let options: GlobalOptions
   let waits: Bool
   let isText: Bool
-  /// The stack, if an error should advise its rollback.
-  var stackToRollBack: String?
+  /// The command that undoes it, if there is one.
+  var wayBack: String?
 
   static func printChanges(_ changes: [String]) {
     for change in changes { Terminal.line(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
@@ -19,7 +19,9 @@ struct DeployReport {
   /// A service whose tasks are replaced gets its line when that is over.
   func printServices(_ results: [ApplyResult]) {
     guard isText else { return }
-    for result in results where !waits || result.isThere || !result.isRolling { Terminal.line(result.line(isOver: waits)) }
+    for result in results where !waits || result.isThere || !result.isRolling {
+      Terminal.line(result.line(isOver: waits))
+    }
     for line in results.flatMap(\.service.assignedPortLines) { Terminal.line(line) }
   }
 
@@ -36,7 +38,7 @@ struct DeployReport {
         let service = try await client.service(name, options.callOptions)
         if service.hasRollout { pending.append(ApplyResult(rolling: service)) }
       }
-      let wait = ApplyWait(client: client, timeout: options.convergenceTimeout, jobs: jobs, stack: stackToRollBack)
+      let wait = ApplyWait(client: client, timeout: options.convergenceTimeout, jobs: jobs, wayBack: wayBack)
       try await wait.wait(for: pending) { [isText] result in
         if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
       }
@@ -62,6 +64,8 @@ struct DeployReport {
 
 extension Warren_V1_Service {
   var assignedPortLines: [String] {
-    spec.task.ports.filter(\.assigned).map { "  Port \($0.containerPort) of \(spec.name) is published as \($0.hostPort)" }
+    spec.task.ports.filter(\.assigned).map {
+      "  Port \($0.containerPort) of \(spec.name) is published as \($0.hostPort)"
+    }
   }
 }

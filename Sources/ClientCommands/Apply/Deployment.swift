@@ -110,7 +110,7 @@ struct Deployment {
     for warning in plan.preview.warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
     let results = zip(plan.changes, response.services).map { ApplyResult(change: $0, service: $1) }
     var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
-    if response.previousDeploy != 0 { report.stackToRollBack = declared.stack }
+    if response.previousDeploy != 0 { report.wayBack = declared.stack.map { "warren stack rollback \($0)" } }
     if isText { DeployReport.printChanges(plan.preview.changes) } else { try write(response) }
     report.printServices(results)
     try await report.finish(results, findings: plan.findings, operation: response.operationID)

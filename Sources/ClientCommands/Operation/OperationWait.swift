@@ -6,7 +6,7 @@ import UnixSignals
 import WarrenAPI
 import WarrenProto
 
-/// Follows an operation with a progress bar. The operation does not depend on it: only Ctrl-C may cancel it.
+/// Follows an operation with a progress bar. The operation does not depend on it.
 struct OperationWait {
   let client: WarrenClient
   /// Nil waits for as long as it takes.
@@ -15,14 +15,19 @@ struct OperationWait {
   /// For how long no manager may answer. An election takes far less; a restart of the only manager may not.
   private static let outageLimit = Duration.seconds(60)
 
-  /// For an operation that goes on after Ctrl-C.
+  /// For an operation that goes on after Ctrl-C and after the timeout.
   /// - Returns: the operation when it has finished, whatever its result.
-  func wait(for operation: Warren_V1_Operation) async throws -> ClusterOperation {
-    let stopped = Self.stoppedWaiting(for: try ClusterOperation(wire: operation), .cancelled, "stopped waiting")
-    return try await untilInterrupted(with: stopped) { try await follow(operation) }
+  func wait(for started: Warren_V1_Operation) async throws -> ClusterOperation {
+    let operation = try ClusterOperation(wire: started)
+    let stopped = Self.stoppedWaiting(for: operation, .cancelled, "stopped waiting")
+    do {
+      return try await untilInterrupted(with: stopped, reportsSignal: false) { try await followInTime(started) }
+    } catch is DeadlineExceeded {
+      throw Self.stoppedWaiting(for: operation, .deadlineExceeded, lateness)
+    }
   }
 
-  /// For an operation that Ctrl-C cancels.
+  /// For an operation that Ctrl-C and the timeout cancel.
   /// - Parameter start: called once the signals are trapped, so that none is missed.
   /// - Returns: the operation when it has finished, whatever its result.
   func run(_ start: () async throws -> Warren_V1_Operation) async throws -> ClusterOperation {
@@ -33,26 +38,45 @@ struct OperationWait {
       when: {
         var hasCancelled = false
         for await signal in signals {
-          guard signal == .sigint, !hasCancelled else {
-            return Self.stoppedWaiting(for: operation, .cancelled, "stopped waiting")
+          if hasCancelled {
+            return WarrenError(.cancelled, "the \(operation.title) is being cancelled; see: warren operation list")
+          }
+          guard signal == .sigint else {
+            return Self.stoppedWaiting(for: operation, .cancelled, "stopped waiting").exiting(for: signal)
           }
           hasCancelled = true
-          guard let cancelled = try? await client.cancelOperation(started.id, Self.callOptions) else {
-            return Self.stoppedWaiting(for: operation, .cancelled, "no manager took the cancellation")
-          }
-          if cancelled.step == .cleaningUp {
+          if try await cancel(operation).step == .cleaningUp {
             return WarrenError(.cancelled, "stopped waiting; the \(operation.title) is past cancelling, and completes")
           }
         }
         throw CancellationError()
-      }, { try await follow(started) })
+      },
+      {
+        do { return try await followInTime(started) } catch is DeadlineExceeded {
+          let ended = try await follow(try await cancel(operation))
+          guard ended.state == .cancelled else { return ended }
+          throw WarrenError(.deadlineExceeded, "\(lateness); \(ended.cancellationText)")
+        }
+      })
+  }
+
+  private var lateness: String { "not done within \(DurationText.format(timeout ?? .zero))" }
+
+  private func cancel(_ operation: ClusterOperation) async throws -> Warren_V1_Operation {
+    do { return try await client.cancelOperation(operation.id.rawValue, Self.callOptions) } catch {
+      throw Self.stoppedWaiting(for: operation, .unavailable, "no manager took the cancellation")
+    }
+  }
+
+  private func followInTime(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
+    guard let timeout else { return try await follow(first) }
+    return try await withDeadline(timeout) { try await follow(first) }
   }
 
   private func follow(_ first: Warren_V1_Operation) async throws -> ClusterOperation {
     let bar = TransferBar(first.subject)
     defer { bar.finish() }
     let clock = ContinuousClock()
-    let deadline = timeout.map { clock.now + $0 }
     var backoff = ExponentialBackoff(.milliseconds(10)...(.milliseconds(200)))
     var lastAnswer = clock.now
     var answer = first
@@ -60,9 +84,6 @@ struct OperationWait {
       let operation = try ClusterOperation(wire: answer)
       if operation.isFinished { return operation }
       bar.show(answer.progress, answer.doneBytes, of: answer.totalBytes)
-      if let deadline, let timeout, clock.now >= deadline {
-        throw Self.stoppedWaiting(for: operation, .deadlineExceeded, "not done within \(DurationText.format(timeout))")
-      }
       try await clock.sleep(for: backoff.next())
       do {
         answer = try await client.operation(first.id, Self.callOptions)
@@ -92,10 +113,17 @@ extension ClusterOperation {
   /// - Throws: why it failed, or that it was cancelled.
   func requireSuccess() throws(WarrenError) {
     if let failure { throw failure.error }
-    guard state == .cancelled else { return }
-    let rest = kind == .drainNode ? "the node is not drained, and the other volumes stay" : "nothing more is changed"
-    let result = kind == .moveVolume ? "the volume stays where it was" : rest
-    throw WarrenError(.cancelled, "the \(title) was cancelled; \(result)")
+    if state == .cancelled { throw WarrenError(.cancelled, cancellationText) }
+  }
+
+  fileprivate var cancellationText: String {
+    let result =
+      switch kind {
+      case .moveVolume: "the volume stays where it was"
+      case .drainNode: "the node's availability is unchanged, and its remaining volumes stay"
+      case .exportVolume, .deleteStack, .pruneStack: "nothing more is changed"
+      }
+    return "the \(title) was cancelled; \(result)"
   }
 
   /// Prints what it has deleted, kept and left behind.

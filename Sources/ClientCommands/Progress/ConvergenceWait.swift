@@ -22,8 +22,8 @@ struct ConvergenceWait {
   let serviceID: String
   let timeout: Duration
   var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
-  /// The stack that is being deployed, if it has a deploy to return to.
-  var stack: String?
+  /// The command that undoes the whole deploy, if there is one.
+  var wayBack: String?
 
   /// Throws `deadlineExceeded` (with the reasons), `cancelled` after Ctrl-C, `internalError` when a task has given up, `notFound` when
   /// somebody else has deleted the service.
@@ -55,7 +55,9 @@ struct ConvergenceWait {
       for await input in inputs {
         switch input {
         case .change(let change):
-          if let task = progress.apply(change, now: TimeText.now()) { await report(task, &printer, &logged) }
+          let task = progress.apply(change, now: TimeText.now())
+          // The watch begins with the service's past tasks too, whose failures are not this change's.
+          if let task, progress.synced || task.desiredState == .running { await report(task, &printer, &logged) }
         case .tick: if progress.lacksReason || progress.hasOtherSize { await look(&progress, &printer) }
         case .ended:
           if progress.goal == .gone { return }
@@ -157,7 +159,8 @@ struct ConvergenceWait {
     WarrenError(
       .internalError,
       "\(task.displayName) failed and its restart policy allows no further attempt; \(task.status.message); see 'warren service logs \(task.serviceName)'"
-        + (stack.map { ", or go back with 'warren stack rollback \($0)'" } ?? "")
+        + ", run it again with 'warren service update \(task.serviceName) --force'"
+        + (wayBack.map { ", or go back with '\($0)'" } ?? "")
     )
   }
 }

@@ -12,8 +12,8 @@ struct RolloutWait {
   let client: WarrenClient
   let timeout: Duration
   var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
-  /// The stack that is being deployed, if it has a deploy to return to.
-  var stack: String?
+  /// The command that undoes the whole deploy, if there is one.
+  var wayBack: String?
 
   /// - Returns: the service as it is then.
   /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the last lines of the container
@@ -78,7 +78,7 @@ struct RolloutWait {
         throw WarrenError(
           .failedPrecondition,
           "the update of \(name) was rolled back; \(rollout.message); it is at revision \(rollout.toRevision) again"
-            + (stack.map { "; return the rest of the stack with 'warren stack rollback \($0)'" } ?? ""))
+            + (wayBack.map { "; return the rest of the stack with '\($0)'" } ?? ""))
       case .completed, .staged: return service
       case .promoted where reasons.isEmpty: return service
       case .paused:
@@ -87,7 +87,7 @@ struct RolloutWait {
         throw WarrenError(
           .failedPrecondition,
           "the \(what) of \(name) is paused; \(rollout.message); go on with 'warren service resume \(name)' or back with "
-            + (stack.map { "'warren stack rollback \($0)'" } ?? "'warren service rollback \(name)'"))
+            + (wayBack.map { "'\($0)'" } ?? "'warren service rollback \(name)'"))
       default:
         // No stream tells of a service's rollout, and one takes seconds at least: five looks a second cost less than another watch.
         try await Task.sleep(for: .milliseconds(200))

@@ -23,7 +23,8 @@ struct ServicePs: AsyncParsableCommand {
         guard format.output == .table, !format.quiet else { return text }
         let service = try await client.call { try await $0.getService(.with { $0.id = name }, options: options.callOptions) }.service
         if service.waitingFor.isEmpty { return text }
-        return (tasks.isEmpty ? "No tasks yet: " : text + "The update of ") + "\(service.spec.name) \(service.waitingWords)\n"
+        let head = tasks.isEmpty ? "No tasks yet: " : text + "The update of "
+        return head + "\(service.spec.name) \(service.waitingWords)\n"
       }
     }
   }

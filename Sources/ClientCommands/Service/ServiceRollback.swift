@@ -38,7 +38,7 @@ struct ServiceRollback: AsyncParsableCommand {
   private func noteHeldDependants(of job: Warren_V1_Service, _ client: WarrenClient) async throws {
     guard job.spec.task.restart.condition != .any else { return }
     for service in try await client.allServices(options.callOptions) {
-      let awaited = service.awaitedJobs.first { $0.revision == service.revision && $0.jobID == job.id }
+      let awaited = service.awaitedJobs.first { $0.revision == service.revision && $0.job == job.spec.name }
       guard let awaited, awaited.jobRevision != job.revision else { continue }
       let advice = service.stack.map { "warren stack rollback \($0)" } ?? "warren service rollback \(service.spec.name)"
       Terminal.note(

@@ -25,7 +25,8 @@ struct StackHistory: AsyncParsableCommand {
     var cells: [String] { [identifier, status, TimeText.age(of: deploy.meta.createdAt), changes] }
 
     private var status: String {
-      deploy.number == current?.number ? "current" : deploy.number == current?.previous ? "previous" : "-"
+      if deploy.number == current?.number { return deploy.failed ? "current, incomplete" : "current" }
+      return deploy.failed ? "failed" : deploy.number == current?.previous ? "previous" : "-"
     }
 
     private var changes: String {

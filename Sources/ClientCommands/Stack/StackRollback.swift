@@ -25,17 +25,22 @@ struct StackRollback: AsyncParsableCommand {
     try await options.withClient { client in
       let isText = format.output == .table && !format.quiet
       let current = try await client.stack(name, options.callOptions).deploys.first
+      let from = current?.number ?? 0
+      let target = to ?? current?.previous ?? 0
       let before = try await client.allServices(options.callOptions)
-      let response = try await client.rollBackStack(name, to: to, options.callOptions)
+      let response = try await client.rollBackStack(name, from: from, to: to, options.callOptions)
+      if to == nil, target + 1 < from {
+        Terminal.note("note: the deploys between \(target) and \(from) failed, and are skipped")
+      }
       let findings = try response.findings.map(Finding.init(wire:))
       if isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = response.services.map { new in ApplyResult(old: before.first { $0.id == new.id }, new: new) }
-      let report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
+      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
+      report.wayBack = "warren stack rollback \(name) --to \(from)"
       report.printServices(results)
       try await report.finish(results, findings: findings, operation: response.operationID)
-      let target = to ?? current?.previous ?? 0
       let head = waiting.detach ? "Rollback of stack \(name) has begun" : "✓ Stack rolled back: \(name)"
-      try format.print(response, id: name, text: "\(head)\n  Deploy: \(current?.number ?? 0) → \(target)\n")
+      try format.print(response, id: name, text: "\(head)\n  Deploy: \(from) → \(target)\n")
     }
   }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 import Manifests
+import Synchronization
 import WarrenAPI
 import WarrenProto
 
@@ -39,17 +40,57 @@ struct VolumeExport: AsyncParsableCommand {
     try format.print(volume, id: file, text: "✓ Volume exported: \(volume.name)\n  File: \(file)\n  Size: \(ByteCount.text(Int64(target.size)))\n")
   }
 
-  private func receive(_ volume: Warren_V1_Volume, _ client: WarrenClient, _ take: @escaping @Sendable ([UInt8]) throws -> Void) async throws {
+  private final class Counter: Sendable {
+    let bytes = Atomic<Int64>(0)
+  }
+
+  private func receive(
+    _ volume: Warren_V1_Volume, _ client: WarrenClient, _ take: @escaping @Sendable ([UInt8]) throws -> Void
+  ) async throws {
     let bar = TransferBar(volume.name)
     defer { bar.finish() }
-    try await client.stream { stub in
-      try await stub.exportVolume(.with { ($0.id, $0.stop) = (volume.id, stop) }, options: options.streamOptions) { response in
-        var (done, total): (Int64, Int64) = (0, 0)
-        for try await message in response.messages {
-          (done, total) = (done + Int64(message.chunk.count), max(total, message.totalBytes))
-          try take(Array(message.chunk))
-          bar.show("exporting", done, of: total)
+    let request = Warren_V1_ExportVolumeRequest.with {
+      $0.id = volume.id
+      $0.stop = stop
+      $0.leaseID = OperationID.random().rawValue
+    }
+    let taken = Counter()
+    let renewal = stop ? Task { try await renewLease(request.leaseID, whileGrowing: taken) } : nil
+    defer { renewal?.cancel() }
+    do {
+      try await client.stream { stub in
+        try await stub.exportVolume(request, options: options.streamOptions) { response in
+          var total: Int64 = 0
+          for try await message in response.messages {
+            total = max(total, message.totalBytes)
+            // In small pieces, so that a slow reader's progress shows.
+            for start in stride(from: 0, to: message.chunk.count, by: 64 << 10) {
+              let piece = Array(message.chunk.dropFirst(start).prefix(64 << 10))
+              try take(piece)
+              taken.bytes.add(Int64(piece.count), ordering: .relaxed)
+            }
+            bar.show("exporting", taken.bytes.load(ordering: .relaxed), of: total)
+          }
         }
+      }
+    } catch let error as WarrenError where error.code == .unavailable && taken.bytes.load(ordering: .relaxed) > 0 {
+      throw WarrenError(
+        .unavailable,
+        "the export of volume \(volume.name) lost its manager or its node; the archive is incomplete; export it again")
+    }
+  }
+
+  /// On a connection of its own, because unread data blocks the archive's.
+  private func renewLease(_ id: String, whileGrowing taken: Counter) async throws {
+    var renewedAt: Int64 = 0
+    while true {
+      try await Task.sleep(for: .seconds(5))
+      let bytes = taken.bytes.load(ordering: .relaxed)
+      if bytes == renewedAt { continue }
+      renewedAt = bytes
+      // A renewal that fails only lets the lease expire, which the export then reports.
+      _ = try? await options.withClient { client in
+        try await client.call { try await $0.renewExport(.with { $0.leaseID = id }, options: options.callOptions) }
       }
     }
   }

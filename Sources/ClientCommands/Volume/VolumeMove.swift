@@ -10,7 +10,7 @@ struct VolumeMove: AsyncParsableCommand {
     discussion: example(
       "warren volume move pgdata --to edge-2", "warren volume move pgdata --detach",
       note: "Volumes that a task uses together move together. The managers finish the move without this command; "
-        + "run it again to follow. Ctrl-C cancels the move, and the volumes stay where they were."))
+        + "run it again to follow. Ctrl-C and --timeout cancel it, and the volumes stay where they were."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @Option(help: ArgumentHelp("The node (default: the fitting one with the fewest tasks).", valueName: "id"), completion: .nodeNames) var to = ""
@@ -36,7 +36,8 @@ struct VolumeMove: AsyncParsableCommand {
       }
       if !waiting.detach { try await client.awaitUsers(of: moved.names, options) }
       let text = moved.names.map { "✓ Volume moved to \(moved.nodeID): \($0)\n" }.joined()
-      try format.print(moved, id: name, text: text.isEmpty ? "✓ Volume is on \(moved.nodeID) already: \(name)\n" : text)
+      let unmoved = "✓ Volume is on \(moved.nodeID) already: \(name)\n"
+      try format.print(moved, id: name, text: text.isEmpty ? unmoved : text)
     }
   }
 }

@@ -9,6 +9,10 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var borrowed: [ObjectName] = []
   /// The numbers of the deploys that are kept. The current one is last.
   package var deploys: [UInt64] = []
+  /// Those that had failed, or were still staged, when the next one replaced them.
+  package var failedDeploys: [UInt64] = []
+  /// Former members that its file has since called external. They return if it declares them again.
+  package var disowned: [ObjectName] = []
   /// An operation is deleting it, so it cannot be deployed.
   package var deleting = false
   /// By image name: the digest that a pruned service ran, for a rollback that creates the service again.

@@ -35,6 +35,9 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
 
   package static func id(of stack: String, number: UInt64) -> ID { ID("\(stack)/\(number)") }
 
+  /// The deploy that first had its content.
+  package var origin: UInt64 { restores ?? number }
+
   /// The services, secrets and configs that differ, or that only one of the two has. Sorted.
   package func differences(from other: StackDeploy) -> [ObjectName] {
     let images = Set(images.keys).union(other.images.keys).filter { self.images[$0] != other.images[$0] }

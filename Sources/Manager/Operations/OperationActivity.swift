@@ -3,18 +3,18 @@ import NIOConcurrencyHelpers
 
 /// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
 package final class OperationActivity: Sendable {
-  /// A client that reads a volume whose users are stopped.
-  struct Reader: Hashable {
+  /// A client's claim on the stop of a volume's users.
+  private struct Lease {
     let volume: String
-    let number: Int
+    let duration: Duration
+    var idle = Duration.zero
   }
 
   private struct State {
     var progress: [OperationID: CopyProgress] = [:]
-    /// For how long each has made no progress.
-    var readers: [Reader: Duration] = [:]
-    var readerCount = 0
-    var completedExports: Set<OperationID> = []
+    var leases: [String: Lease] = [:]
+    /// How the best of an export's clients has ended.
+    var exportResults: [OperationID: ClusterOperation.State] = [:]
   }
 
   private let state = NIOLockedValueBox(State())
@@ -25,49 +25,45 @@ package final class OperationActivity: Sendable {
 
   func report(_ progress: CopyProgress?, of id: OperationID) { state.withLockedValue { $0.progress[id] = progress } }
 
-  func addReader(of volume: String) -> Reader {
+  func grantLease(_ id: String, on volume: String, for duration: Duration) {
+    state.withLockedValue { $0.leases[id] = Lease(volume: volume, duration: duration) }
+  }
+
+  /// - Returns: false when it has expired.
+  @discardableResult
+  package func renewLease(_ id: String) -> Bool {
     state.withLockedValue { state in
-      state.readerCount += 1
-      let reader = Reader(volume: volume, number: state.readerCount)
-      state.readers[reader] = .zero
-      return reader
+      state.leases[id]?.idle = .zero
+      return state.leases[id] != nil
     }
   }
 
-  /// - Returns: false when the reader has been dropped.
-  func renew(_ reader: Reader) -> Bool {
-    state.withLockedValue { state in
-      guard state.readers[reader] != nil else { return false }
-      state.readers[reader] = .zero
-      return true
-    }
+  func releaseLease(_ id: String) { state.withLockedValue { $0.leases[id] = nil } }
+
+  func hasLeases(on volume: String) -> Bool {
+    state.withLockedValue { $0.leases.values.contains { $0.volume == volume } }
   }
 
-  /// - Parameter completed: the operation, if the reader got the whole archive.
-  func remove(_ reader: Reader, completed: OperationID? = nil) {
+  /// Lets time pass for a volume's leases, and drops those that expire.
+  func ageLeases(on volume: String, by time: Duration) {
     state.withLockedValue { state in
-      state.readers[reader] = nil
-      if let completed { state.completedExports.insert(completed) }
-    }
-  }
-
-  func hasReaders(of volume: String) -> Bool { state.withLockedValue { $0.readers.keys.contains { $0.volume == volume } } }
-
-  /// Lets time pass for a volume's readers, and drops those that have made no progress within the limit.
-  func ageReaders(of volume: String, by time: Duration, limit: Duration) {
-    state.withLockedValue { state in
-      for (reader, idle) in state.readers where reader.volume == volume {
-        state.readers[reader] = idle + time < limit ? idle + time : nil
+      for (id, var lease) in state.leases where lease.volume == volume {
+        lease.idle += time
+        state.leases[id] = lease.idle < lease.duration ? lease : nil
       }
     }
   }
 
-  func hasCompletedExport(_ id: OperationID) -> Bool { state.withLockedValue { $0.completedExports.contains(id) } }
+  func recordExport(_ id: OperationID, as result: ClusterOperation.State) {
+    state.withLockedValue { if $0.exportResults[id] != .succeeded { $0.exportResults[id] = result } }
+  }
+
+  func exportResult(of id: OperationID) -> ClusterOperation.State? { state.withLockedValue { $0.exportResults[id] } }
 
   func forget(_ id: OperationID) {
     state.withLockedValue { state in
       state.progress[id] = nil
-      state.completedExports.remove(id)
+      state.exportResults[id] = nil
     }
   }
 }

@@ -117,9 +117,11 @@ extension OperationContext {
         guard var operation = transaction.view.operation(id) else { return }
         operation.garbage.removeAll { $0 == location }
         if isLeft {
-          let text =
-            "node \(location.node) may still have a copy of volume \(location.volume); "
-            + "if 'warren volume list' shows it as unknown, run: warren volume delete \(location.dataID)"
+          let advice =
+            transaction.view.node(location.node) == nil
+            ? "it is volumes/\(location.dataID) in that machine's data directory"
+            : "if 'warren volume list' shows it as unknown, run: warren volume delete \(location.dataID)"
+          let text = "node \(location.node) may still have a copy of volume \(location.volume); \(advice)"
           let volume = ObjectName(.volume, location.volume)
           operation.findings.append(Finding(.dataLeft, volume, on: location.node, text: text))
         }

@@ -3,15 +3,17 @@ import ClusterStore
 import Orchestration
 
 extension StoreView {
-  /// The services that keep this one from getting its first tasks, or from being updated.
-  package func blockers(of service: ClusterService) -> [ClusterService] {
+  /// The names of the services that keep this one from getting its first tasks, or from being updated.
+  package func blockers(of service: ClusterService) -> [String] {
     guard service.mayWaitForOthers, !service.deleting else { return [] }
-    let ordered = startBlockers(of: service)
-    let awaited = service.awaitedJobs.compactMap { awaited -> ClusterService? in
-      guard awaited.revision == service.revision, let job = self.service(awaited.job), !job.deleting else { return nil }
-      return job.revision == awaited.jobRevision && hasCompleted(job) ? nil : job
-    }
-    return ordered + awaited.filter { job in !ordered.contains { $0.id == job.id } }
+    let ordered = startBlockers(of: service).map(\.spec.name)
+    let awaited = service.awaitedJobs.filter { $0.revision == service.revision && !hasRun($0) }.map(\.job)
+    return ordered + awaited.filter { !ordered.contains($0) }
+  }
+
+  private func hasRun(_ awaited: AwaitedJob) -> Bool {
+    guard let job = service(named: awaited.job), !job.deleting, job.spec.mode.replicas != 0 else { return false }
+    return job.revision == awaited.jobRevision && hasCompleted(job)
   }
 
   private func startBlockers(of service: ClusterService) -> [ClusterService] {

@@ -83,6 +83,8 @@ package struct Refounding: Sendable, Equatable {
     cluster.meta.version = view.index
     view.set(cluster)
     endOperations(in: &view)
+    // It may have been placed since. If it were placed elsewhere now, its real node's reports would all be refused.
+    for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
     // Nobody is left who could say that they have stopped.
     for task in view.tasks {
       guard let node = task.nodeID, view.node(node) == nil || node == manager && !runsContainers else { continue }

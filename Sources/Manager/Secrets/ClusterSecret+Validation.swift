@@ -18,7 +18,8 @@ extension ClusterSecret {
     // RFC 7617, section 2.
     let isValid = username.unicodeScalars.allSatisfy { $0 != ":" && $0.properties.generalCategory != .control }
     guard isValid, (1...1024).contains(username.utf8.count) else {
-      throw .invalid("the user name is not valid", "it is empty, too long, or has a colon or a control character", "give another")
+      throw .invalid(
+        "the user name is not valid", "it is empty, too long, or has a colon or a control character", "give another")
     }
   }
 }

@@ -20,16 +20,16 @@ package struct ServiceUpdate: Sendable {
   private var releasesPins = false
   /// From a file, in which order and spelling mean nothing.
   private var isDeclared = false
-  /// Set when the spec is one that the service had before.
-  private var rollbackReason: String?
+  /// Set when the spec is one that the service had before: how it is rolled out again.
+  private var restoration: Rollout.Kind?
 
   /// - Parameter spec: valid already.
-  init(to spec: ServiceSpec, version: UInt64, rollbackReason: String? = nil) {
+  init(to spec: ServiceSpec, version: UInt64, restoration: Rollout.Kind? = nil) {
     change = .spec(spec)
     self.version = version
     isForced = false
     isDeclared = true
-    self.rollbackReason = rollbackReason
+    self.restoration = restoration
   }
 
   package init(_ request: Warren_V1_UpdateServiceRequest) throws(WarrenError) {
@@ -81,8 +81,8 @@ package struct ServiceUpdate: Sendable {
       }
       spec.task = old.spec.task
       new.spec = spec
-      if let rollbackReason {
-        new.rollBack(toTemplate: template, because: rollbackReason, at: now)
+      if let restoration {
+        new.restore(template, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
       }

@@ -8,8 +8,7 @@ extension StoreTransaction {
   mutating func bindJobs(of id: ServiceID, isUpdated: Bool) throws {
     guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
     var service = old
-    let jobs = service.spec.startsAfterCompletion.compactMap(view.service(named:))
-    service.setAwaitedJobs(jobs.filter { !$0.deleting && !view.hasCompleted($0) })
+    service.setAwaitedJobs(view.jobs(before: service).filter { !$0.deleting && !view.hasCompleted($0) })
     if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try put(service) }
   }
 
@@ -21,10 +20,24 @@ extension StoreTransaction {
     if returns, new.spec.task != old.spec.task { return }
     for var service in view.services where !service.awaitedJobs.isEmpty {
       let indices = service.awaitedJobs.indices.filter {
-        service.awaitedJobs[$0].job == old.id && service.awaitedJobs[$0].jobRevision == old.revision
+        service.awaitedJobs[$0].job == old.spec.name && service.awaitedJobs[$0].jobRevision == old.revision
       }
       for index in indices { service.awaitedJobs[index].jobRevision = new.revision }
       if !indices.isEmpty { try put(service) }
     }
+  }
+}
+
+extension StoreView {
+  /// Also those of the services that it starts after: a worker that only names the web service needs its migration too.
+  fileprivate func jobs(before service: ClusterService) -> [ClusterService] {
+    var names: Set<String> = []
+    var seen: Set<ServiceID> = [service.id]
+    var open = [service]
+    while let next = open.popLast() {
+      names.formUnion(next.spec.startsAfterCompletion.map { $0.lowercased() })
+      open += next.spec.startsAfter.compactMap(self.service(named:)).filter { seen.insert($0.id).inserted }
+    }
+    return names.sorted().compactMap(self.service(named:)).filter { $0.id != service.id }
   }
 }

@@ -18,11 +18,11 @@ struct DeclaredResources: Sendable {
   var restoredSecrets: [ClusterSecret] = []
   var externals: [ObjectName] = []
 
-  /// All of them, in lower case.
-  var names: Set<ObjectName> {
+  /// All but the external ones, in lower case.
+  var ownNames: Set<ObjectName> {
     let secrets = (secrets.map(\.secret) + restoredSecrets).map { ObjectName($0.kind, $0.name) }
     let others = networks.map { ObjectName(.network, $0.name) } + volumes.map { ObjectName(.volume, $0.name) }
-    return Set((secrets + others + externals).map(\.lowercased))
+    return Set((secrets + others).map(\.lowercased))
   }
 
   func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {

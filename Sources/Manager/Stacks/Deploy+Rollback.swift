@@ -3,24 +3,36 @@ package import ClusterStore
 
 extension Deploy {
   /// The deploy that returns a stack to an earlier one.
-  /// - Parameter number: nil for the previous deploy.
+  /// - Parameters:
+  ///   - expected: the deploy that must be the current one; nil for any.
+  ///   - number: nil for the previous deploy.
   package init(
-    rollingBack name: String, to number: UInt64?, in view: StoreView, sealer: SecretSealer, newID: () -> ServiceID
+    rollingBack name: String, from expected: UInt64? = nil, to number: UInt64?, in view: StoreView,
+    sealer: SecretSealer, newID: () -> ServiceID
   ) throws {
     let stack = try view.findStack(name)
     try stack.requireDeployable()
+    let current = view.currentDeploy(of: stack)
+    if let expected, expected != current?.number {
+      throw WarrenError(
+        .conflict,
+        "stack \(name) was deployed or rolled back by someone else meanwhile; nothing was changed; "
+          + "see: warren stack history \(name)")
+    }
     let target = try Self.target(number, of: stack, in: view)
     self.init()
     self.stack = stack.name
-    restores = target.number
+    restores = target.origin
+    if target.origin <= current?.origin ?? 0, !view.hasFailed(target, of: stack) { rolloutKind = .rollback }
     pruning = .members
     services = try target.services.map { spec in
       let old = view.service(named: spec.name)
       if old?.deleting == true { throw Self.refusal(target, "service \(spec.name) is still being deleted; try again") }
-      return Service(spec: spec, version: old?.meta.version ?? 0, newID: newID())
+      let version = old?.meta.version ?? 0
+      return Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
     }
     // A service that was only given the stack's label is no part of any deploy.
-    let deployed = view.currentDeploy(of: stack)?.images ?? [:]
+    let deployed = current?.images ?? [:]
     let others = view.services(ofStack: stack.name).map(\.spec.name).filter { deployed[$0] == nil }
     ignoredServices = Set(others.map { $0.lowercased() })
     for var network in target.networks {
@@ -40,7 +52,10 @@ extension Deploy {
     let history = "see: warren stack history \(stack.name)"
     guard let number = number ?? view.currentDeploy(of: stack)?.previous else {
       throw WarrenError(
-        .failedPrecondition, "stack \(stack.name) cannot be rolled back; it has no earlier deploy; \(history)")
+        .failedPrecondition,
+        "stack \(stack.name) cannot be rolled back; "
+          + (stack.deploys.count > 1
+            ? "the deploy before this one failed; choose one with --to; " : "it has no earlier deploy; ") + history)
     }
     guard let target = view.stackDeploys[StackDeploy.id(of: stack.name, number: number)] else {
       throw WarrenError(
@@ -55,8 +70,10 @@ extension Deploy {
     _ earlier: ClusterSecret, of target: StackDeploy, in view: StoreView, _ sealer: SecretSealer
   ) throws {
     let current = view.secret(earlier.kind, named: earlier.name)
-    // It has become external since.
-    if let current, current.labels[ServiceSpec.stackLabel] != target.stack { return }
+    if let current, current.labels[ServiceSpec.stackLabel] != target.stack {
+      let name = ObjectName(current.kind, current.name)
+      return remarks.append(Finding(.kept, name, text: "\(name) is external now, and keeps its current value"))
+    }
     guard let value = view.secretValue(earlier.currentValue) else {
       throw Self.refusal(
         target, "\(earlier.kind.noun) \(earlier.name) has been deleted with its values; deploy its files again")
@@ -66,6 +83,18 @@ extension Deploy {
     secret.labels = earlier.labels
     secret.isMemoryOnly = earlier.isMemoryOnly
     resources.secrets.append(DeclaredResources.Secret(secret: secret, data: try sealer.data(of: value)))
+  }
+
+  /// A port that a manager had chosen may have gone to another service since. It is then chosen anew.
+  private static func releasingTakenPorts(of spec: ServiceSpec, in view: StoreView) -> ServiceSpec {
+    var spec = spec
+    for (index, port) in spec.task.ports.enumerated() where port.isAssigned {
+      let isTaken = view.services.contains {
+        $0.spec.name != spec.name && $0.spec.task.ports.contains(where: port.conflicts)
+      }
+      if isTaken { spec.task.ports[index].hostPort = 0 }
+    }
+    return spec
   }
 
   private static func refusal(_ target: StackDeploy, _ reason: String) -> WarrenError {

@@ -51,13 +51,19 @@ package struct Deploy: Sendable {
   var ignoredServices: Set<String> = []
   /// The deploy that it returns to, if it is a rollback.
   var restores: UInt64?
+  /// A rollback to an older deploy that has served is urgent, and its migrations have run. Any other deploy waits for
+  /// its jobs and follows its update strategy.
+  var rolloutKind = Rollout.Kind.update
+  /// What a rollback leaves as it is.
+  var remarks: [Finding] = []
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
     // While a manager is too old for stored stacks, a stack is only its label.
     let isStored = transaction.view.supports(.operations)
     if let stack, isStored { try transaction.prepareDeploy(ofStack: stack) }
     var outcome = Outcome()
-    outcome.findings = try resources.apply(to: &transaction, context)
+    if let stack, isStored, restores == nil { try transaction.reclaim(resources.ownNames, forStack: stack) }
+    outcome.findings = try remarks + resources.apply(to: &transaction, context)
     let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
     let undeclared = undeclaredServices(in: transaction.view)
     for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
@@ -75,7 +81,7 @@ package struct Deploy: Sendable {
       try transaction.recordDeploy(ofStack: stack, services: outcome.services, pruned: pruned, restores: restores)
     }
     for id in outcome.services {
-      let isUpdated = restores == nil && before.service(id)?.revision != transaction.view.service(id)?.revision
+      let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision
       try transaction.bindJobs(of: id, isUpdated: isUpdated)
     }
     if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
@@ -125,8 +131,8 @@ package struct Deploy: Sendable {
       throw WarrenError(.conflict, "service \(name) was created by someone else; read it, and repeat the change")
     }
     try Self.checkOwner(of: old.spec, declared.spec)
-    let reason = restores.map { "stack rolled back to deploy \($0)" }
-    let update = ServiceUpdate(to: declared.spec, version: declared.version, rollbackReason: reason)
+    let restoration = restores == nil ? nil : rolloutKind
+    let update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
     let new = try update.apply(to: old, in: &transaction, now: now)
     // The deploy as a whole was decided on what there was.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
@@ -170,7 +176,7 @@ package struct Deploy: Sendable {
     after services: [ClusterService], in transaction: inout StoreTransaction, _ outcome: inout Outcome
   ) throws {
     guard let stack = stack.flatMap(transaction.view.stack) else { return }
-    let declared = resources.names
+    let declared = resources.ownNames.union(resources.externals.map(\.lowercased))
     let undeclared = stack.members.filter { $0.kind != .service && !declared.contains($0.lowercased) }
     let users = transaction.view.volumeUsers()
     let deleted = Set(services.map(\.spec.name))

@@ -52,9 +52,9 @@ extension StoreChange {
     return switch self {
     case .service(let old, let new):
       (old?.spec.stack ?? new?.spec.stack) != nil && (old?.spec != new?.spec || old?.deleting != new?.deleting)
-    case .network(let old, let new): old?.labels[label] != new?.labels[label]
-    case .secret(let old, let new): old?.labels[label] != new?.labels[label]
-    case .volume(let old, let new): old?.labels[label] != new?.labels[label]
+    case .network(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
+    case .secret(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
+    case .volume(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
     case .node(let old, let new):
       old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
     default: false

@@ -42,7 +42,8 @@ struct StackCleanup {
     if isDeletion { try transaction.syncStack(operation.subject) }
     // Only members are ever deleted: one may have become external since the operation began.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
-    let resources = members.filter { ![.service, .volume].contains($0.kind) && (isDeletion || operation.pruned.contains($0)) }
+    let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
+    let resources = ordered.filter { isDeletion || operation.pruned.contains($0) }
     guard try delete(resources, of: &operation, in: &transaction) else {
       operation.step = .waiting
       return .waitsForStore
@@ -54,7 +55,8 @@ struct StackCleanup {
 
   /// Marks as many services for deletion as fit one log entry.
   /// - Returns: false when all were marked already.
-  private func markServices(of operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Bool {
+  private func markServices(of operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Bool
+  {
     let all = transaction.view.services(ofStack: operation.subject)
     for service in all where !operation.services.contains(service.id) {
       operation.services.append(service.id)
@@ -87,7 +89,8 @@ struct StackCleanup {
       switch verdict(on: resource, users: users ?? [], stack: operation.subject, in: view) {
       case .wait: isComplete = false
       case .keep:
-        operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a service still uses it"))
+        operation.findings.append(
+          Finding(.kept, resource, text: "\(resource) is kept, because a service still uses it"))
       case .delete:
         if let secret {
           try transaction.prune(secret)

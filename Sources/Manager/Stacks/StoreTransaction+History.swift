@@ -17,11 +17,14 @@ extension StoreTransaction {
     var deploy = view.snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack)
     deploy.restores = restores
     deploy.changes = deploy.differences(from: last ?? StackDeploy(stack: name, number: 0))
-    // A deploy whose migration never completed was never in service, so a rollback skips it.
-    let wasHeld = last?.images.keys.contains { base.isHeldByJob(serviceNamed: $0) } ?? false
-    deploy.previous = wasHeld && last?.previous != restores ? last?.previous ?? last?.number : last?.number
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != base.service($0.id) }
-    if !services.isEmpty, !deploy.changes.isEmpty || isUncompared { try append(deploy, to: &stack) }
+    if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
+      if let last, base.hasFailed(last, of: stack) { stack.failedDeploys.append(last.number) }
+      // A second rollback undoes the first, and never goes further back by itself.
+      let candidates = restores == nil ? stack.deploys : Array(stack.deploys.suffix(1))
+      deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
+      try append(deploy, to: &stack)
+    }
     // Also when it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
     if !stack.members.isEmpty { try put(stack) }
   }
@@ -47,6 +50,7 @@ extension StoreTransaction {
     let dropped = view.deploys(of: stack).filter { numbers.contains($0.number) }
     for deploy in dropped { try remove(deploy) }
     stack.deploys.removeAll(where: numbers.contains)
+    stack.failedDeploys.removeAll(where: numbers.contains)
     let images = Set(view.deploys(of: stack).flatMap(\.images.values))
     stack.prunedImages = stack.prunedImages.filter { images.contains($0.key) }
     try removeUnusedValues(among: dropped.flatMap(\.secrets).map(\.currentValue))
@@ -58,10 +62,7 @@ extension StoreView {
     var deploy = StackDeploy(stack: stack.name, number: number)
     for var spec in services.map(\.spec) {
       deploy.images[spec.name] = spec.task.container.image
-      spec.task.container.updateSecretReferences { _, reference in
-        reference.secretID = ""
-        reference.version = 0
-      }
+      spec.task = spec.task.withoutSecretVersions
       deploy.services.append(spec)
     }
     let used = resources(usedBy: deploy.services)
@@ -81,9 +82,5 @@ extension StoreView {
     let bytes = deploy.services.reduce(labelBytes) { $0 + $1.task.approximateBytes }
     if bytes > StackDeploy.mostSpecBytes { deploy.services = [] }
     return deploy
-  }
-
-  fileprivate func isHeldByJob(serviceNamed name: String) -> Bool {
-    service(named: name).map { $0.awaitsJobs && !blockers(of: $0).isEmpty } ?? false
   }
 }

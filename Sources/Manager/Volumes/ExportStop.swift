@@ -3,11 +3,12 @@ package import ClusterStore
 
 /// Keeps a volume's users stopped while clients read it.
 ///
-/// The operation owns the stop, and a call only holds a lease on it that each piece renews. So the users start again
+/// The operation owns the stop, and a call only holds a lease on it, which progress renews. So the users start again
 /// even if a call hangs on a client that was cut off.
 package struct ExportStop: Sendable {
-  /// A slow consumer reopens its HTTP/2 window only every few megabytes, so this cannot be much shorter.
-  static let stallLimit = Duration.seconds(60)
+  static let leaseDuration = Duration.seconds(60)
+  /// For a client that does not call `RenewExport`. Its progress shows only when some 25 MiB of buffers have drained.
+  static let unrenewedLeaseDuration = Duration.seconds(600)
 
   private let store: ClusterStore
   private let activity: OperationActivity
@@ -18,24 +19,31 @@ package struct ExportStop: Sendable {
   }
 
   /// The call's side. It joins the stop of another export of the same volume, if there is one.
-  /// - Parameter send: must report each piece that the client has taken, which renews the lease.
+  /// - Parameters:
+  ///   - leaseID: chosen by a client that renews the lease; else empty.
+  ///   - send: must report each piece that the client has taken.
   /// - Throws: also when the users may have started before `send` was done.
   package func read(
-    _ volume: ClusterVolume, send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void
+    _ volume: ClusterVolume, leaseID: String,
+    send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void
   ) async throws {
-    let reader = activity.addReader(of: volume.name)
-    defer { activity.remove(reader) }
+    let lease = leaseID.isEmpty ? OperationID.random().rawValue : leaseID
+    let duration = leaseID.isEmpty ? Self.unrenewedLeaseDuration : Self.leaseDuration
+    activity.grantLease(lease, on: volume.name, for: duration)
+    defer { activity.releaseLease(lease) }
     let id = try await store.update { try $0.startExport(of: try $0.view.findVolume(volume.id.rawValue)) }
+    defer { if Task.isCancelled, activity.renewLease(lease) { activity.recordExport(id, as: .cancelled) } }
     await awaitOperation(id) { $0.step == .copying }
     try Task.checkCancellation()
     try await send(try await stopped(volume, by: id)) { progress in
-      guard activity.renew(reader) else { throw Self.stalled(volume.name) }
+      guard activity.renewLease(lease) else { throw Self.stalled(volume.name, for: duration) }
       activity.report(progress, of: id)
     }
     _ = try await stopped(volume, by: id)
-    activity.remove(reader, completed: id)
+    activity.recordExport(id, as: .succeeded)
+    activity.releaseLease(lease)
     // The next command must find the volume unlocked.
-    if !activity.hasReaders(of: volume.name) { await awaitOperation(id) { _ in false } }
+    if !activity.hasLeases(on: volume.name) { await awaitOperation(id) { _ in false } }
   }
 
   private func awaitOperation(_ id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool) async {
@@ -57,31 +65,34 @@ package struct ExportStop: Sendable {
     }
   }
 
-  /// The leader's side. Returns when the last reader is done.
+  /// The leader's side. Returns when the last lease has ended.
   static func hold(_ operation: ClusterOperation, _ context: OperationContext) async throws {
     let name = operation.subject
     let activity = context.activity
-    guard operation.attempts == 0, activity.hasReaders(of: name) else { throw interrupted(name) }
+    guard operation.attempts == 0, activity.hasLeases(on: name) else { throw interrupted(name) }
     _ = try await context.lockVolumes(for: operation.id, action: "exported") { [try $0.findVolume(name)] }
     try await context.update { try $0.advance(operation.id) { $0.step = .copying } }
-    while activity.hasReaders(of: name) {
+    while activity.hasLeases(on: name) {
       try await context.pause()
-      activity.ageReaders(of: name, by: OperationContext.pollInterval, limit: stallLimit)
+      activity.ageLeases(on: name, by: OperationContext.pollInterval)
     }
-    guard activity.hasCompletedExport(operation.id) else { throw interrupted(name) }
-    try await context.update { try $0.advance(operation.id) { $0.step = .cleaningUp } }
+    switch activity.exportResult(of: operation.id) {
+    case .succeeded: try await context.update { try $0.advance(operation.id) { $0.step = .cleaningUp } }
+    case .cancelled: try await context.update { try $0.advance(operation.id) { $0.state = .cancelling } }
+    default: throw interrupted(name)
+    }
   }
 
   private static func interrupted(_ name: String) -> WarrenError {
     WarrenError(
       .failedPrecondition,
-      "the export of volume \(name) lost its client or its leader; the volume's users run again; export it again")
+      "the export of volume \(name) lost its client, its node or its leader; its users run again; export it again")
   }
 
-  private static func stalled(_ name: String) -> WarrenError {
+  private static func stalled(_ name: String, for duration: Duration) -> WarrenError {
     WarrenError(
       .deadlineExceeded,
-      "the export of volume \(name) was not read for \(DurationText.format(stallLimit)), so its users run again; "
+      "the export of volume \(name) was not read for \(DurationText.format(duration)), so its users run again; "
         + "discard what it wrote, and export it again")
   }
 }

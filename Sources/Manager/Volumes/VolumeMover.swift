@@ -98,6 +98,7 @@ struct VolumeMover {
     }
     let copied = try await copy(volumes, to: target)
     try await context.update { transaction in
+      try transaction.checkMove(of: name, with: volumes, to: target, by: id)
       try transaction.advance(id) { operation in
         operation.step = isLast ? .cleaningUp : .waiting
         operation.attempts = 0
@@ -123,7 +124,11 @@ struct VolumeMover {
       } catch {
         // A lost session surfaces as whatever failed first. It is worth another attempt.
         guard let lost = [volume.nodeID, target].compactMap(\.self).first(where: { !context.nodes.isConnected($0) })
-        else { throw error }
+        else {
+          guard var error = error as? WarrenError else { throw error }
+          error.message = "volume \(volume.name) was not moved to node \(target); \(error.message)"
+          throw error
+        }
         throw WarrenError(.unavailable, "the connection to node \(lost) was lost", cause: error)
       }
     }
@@ -133,12 +138,29 @@ struct VolumeMover {
 
 private enum DrainStep {
   case move(String)
-  /// Another command has locked the volumes that are left.
+  /// Another command is copying a volume from the node, or to it.
   case waitsForLock
   case drained
 }
 
 extension StoreTransaction {
+  /// During a long copy the target may have been drained, or a user updated.
+  /// - Throws: `conflict` when the move has to be planned again.
+  fileprivate mutating func checkMove(
+    of name: String, with copied: [ClusterVolume], to target: NodeID, by id: OperationID
+  ) throws {
+    var unlocked = StoreTransaction(base: view)
+    try unlocked.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
+    let node = view.node(target)
+    let plan = try? node.map {
+      try VolumeMovePlan(moving: try unlocked.view.findVolume(name), to: $0, in: unlocked.view)
+    }
+    guard let node, let plan, Set(plan.volumes.map(\.id)).isSubset(of: copied.map(\.id)) else {
+      throw WarrenError(.conflict, "volume \(name) can no longer be moved to node \(target) as planned")
+    }
+    try check(node)
+  }
+
   /// Chooses the next volume to move, or drains the node if none is left.
   fileprivate mutating func advanceDrain(_ id: OperationID, now: Timestamp) throws -> DrainStep {
     let operation = try view.findOperation(id.rawValue)
@@ -148,6 +170,10 @@ extension StoreTransaction {
     // Not only this volume: one that is locked may have to move with it.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }
+    let isReceiving = view.operations.contains {
+      !$0.isFinished && $0.targetNode == node.id && [.stopping, .copying].contains($0.step)
+    }
+    if isReceiving { return .waitsForLock }
     try advance(id) { $0.step = .cleaningUp }
     node.availability = .drain
     node.drainDeadline = now + operation.drainGrace

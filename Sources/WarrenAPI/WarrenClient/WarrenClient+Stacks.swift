@@ -7,12 +7,15 @@ extension WarrenClient {
     try await call(needing: .operations) { try await $0.getStack(.with { $0.name = name }, options: options) }
   }
 
-  /// - Parameter deploy: nil for the previous one.
+  /// - Parameters:
+  ///   - current: the deploy that the caller saw; another one by now is a conflict.
+  ///   - deploy: nil for the previous one.
   package func rollBackStack(
-    _ name: String, to deploy: UInt64?, _ options: CallOptions
+    _ name: String, from current: UInt64, to deploy: UInt64?, _ options: CallOptions
   ) async throws -> Warren_V1_RollBackStackResponse {
     let request = Warren_V1_RollBackStackRequest.with {
       $0.name = name
+      $0.from = current
       $0.to = deploy ?? 0
       $0.requestID = RequestRecord.ID.random().rawValue
     }

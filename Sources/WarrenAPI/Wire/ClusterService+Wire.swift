@@ -14,7 +14,7 @@ extension ClusterService {
     virtualIP = IPv4Address(wire.virtualIp)
     for (slot, node) in wire.pins { pins[Int(slot)] = NodeID(node) }
     awaitedJobs = wire.awaitedJobs.map {
-      AwaitedJob(revision: $0.revision, job: ServiceID($0.jobID), jobRevision: $0.jobRevision)
+      AwaitedJob(revision: $0.revision, job: $0.job, jobRevision: $0.jobRevision)
     }
     unknown = UnknownFields(of: wire)
   }
@@ -35,7 +35,7 @@ extension ClusterService {
     message.awaitedJobs = awaitedJobs.map { awaited in
       .with {
         $0.revision = awaited.revision
-        $0.jobID = awaited.job.rawValue
+        $0.job = awaited.job
         $0.jobRevision = awaited.jobRevision
       }
     }

@@ -8,6 +8,8 @@ extension ClusterStack {
     members = try wire.members.map(ObjectName.init(wire:))
     borrowed = try wire.borrowed.map(ObjectName.init(wire:))
     deploys = wire.deploys
+    failedDeploys = wire.failedDeploys
+    disowned = try wire.disowned.map(ObjectName.init(wire:))
     deleting = wire.deleting
     prunedImages = wire.prunedImages
     unknown = UnknownFields(of: wire)
@@ -20,6 +22,8 @@ extension ClusterStack {
       $0.members = members.map(\.wire)
       $0.borrowed = borrowed.map(\.wire)
       $0.deploys = deploys
+      $0.failedDeploys = failedDeploys
+      $0.disowned = disowned.map(\.wire)
       $0.deleting = deleting
       $0.prunedImages = prunedImages
       $0.restore(unknown)

@@ -677,6 +677,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .clientStreaming
             )
         }
+        /// Namespace for "RenewExport" metadata.
+        package enum RenewExport: Sendable {
+            /// Request type for "RenewExport".
+            package typealias Input = Warren_V1_RenewExportRequest
+            /// Response type for "RenewExport".
+            package typealias Output = Warren_V1_RenewExportResponse
+            /// Descriptor for "RenewExport".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RenewExport",
+                type: .unary
+            )
+        }
         /// Namespace for "GenerateJoinToken" metadata.
         package enum GenerateJoinToken: Sendable {
             /// Request type for "GenerateJoinToken".
@@ -846,6 +859,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             MoveVolume.descriptor,
             ExportVolume.descriptor,
             ImportVolume.descriptor,
+            RenewExport.descriptor,
             GenerateJoinToken.descriptor,
             JoinCluster.descriptor,
             RequestCertificate.descriptor,
@@ -1670,6 +1684,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ImportVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ImportVolumeResponse>
+
+        /// Handle the "RenewExport" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RenewExportRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_RenewExportResponse` messages.
+        func renewExport(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RenewExportRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewExportResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -2603,6 +2635,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ImportVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ImportVolumeResponse>
+
+        /// Handle the "RenewExport" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewExportRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_RenewExportResponse` message.
+        func renewExport(
+            request: GRPCCore.ServerRequest<Warren_V1_RenewExportRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewExportResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -3542,6 +3592,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ImportVolumeResponse
 
+        /// Handle the "RenewExport" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RenewExportRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_RenewExportResponse` to respond with.
+        func renewExport(
+            request: Warren_V1_RenewExportRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_RenewExportResponse
+
         /// Handle the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -4235,6 +4303,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RenewExport.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RenewExportRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RenewExportResponse>(),
+            handler: { request, context in
+                try await self.renewExport(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.GenerateJoinToken.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GenerateJoinTokenRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GenerateJoinTokenResponse>(),
@@ -4873,6 +4952,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ImportVolumeResponse> {
         let response = try await self.importVolume(
             request: request,
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func renewExport(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RenewExportRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewExportResponse> {
+        let response = try await self.renewExport(
+            request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
@@ -5653,6 +5743,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         return GRPCCore.ServerResponse<Warren_V1_ImportVolumeResponse>(
             message: try await self.importVolume(
                 request: request.messages,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func renewExport(
+        request: GRPCCore.ServerRequest<Warren_V1_RenewExportRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewExportResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_RenewExportResponse>(
+            message: try await self.renewExport(
+                request: request.message,
                 context: context
             ),
             metadata: [:]
@@ -6832,6 +6935,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ImportVolumeResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ImportVolumeResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RenewExport" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewExportRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RenewExportRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RenewExportResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func renewExport<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RenewExportRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RenewExportRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RenewExportResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewExportResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GenerateJoinToken" method.
@@ -8606,6 +8732,40 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "RenewExport" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewExportRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RenewExportRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RenewExportResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func renewExport<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RenewExportRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RenewExportRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RenewExportResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewExportResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RenewExport.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -10206,6 +10366,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ImportVolumeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ImportVolumeResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RenewExport" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RenewExportRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func renewExport<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RenewExportRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewExportResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.renewExport(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RenewExportRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RenewExportResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -11967,6 +12156,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             producer: producer
         )
         return try await self.importVolume(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RenewExport" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says that the client of an ExportVolume call still reads. Buffers hide that from the manager for minutes.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func renewExport<Result>(
+        _ message: Warren_V1_RenewExportRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewExportResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RenewExportRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.renewExport(
             request: request,
             options: options,
             onResponse: handleResponse

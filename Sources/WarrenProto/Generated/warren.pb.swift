@@ -1799,7 +1799,8 @@ package nonisolated struct Warren_V1_AwaitedJob: Sendable {
 
   package var revision: UInt64 = 0
 
-  package var jobID: String = String()
+  /// its name
+  package var job: String = String()
 
   package var jobRevision: UInt64 = 0
 
@@ -3655,6 +3656,12 @@ package nonisolated struct Warren_V1_Stack: Sendable {
   /// By image name: the digest that a pruned service ran, for a rollback that creates it again.
   package var prunedImages: Dictionary<String,String> = [:]
 
+  /// those that had failed, or were still staged, when the next one replaced them
+  package var failedDeploys: [UInt64] = []
+
+  /// former members that its file has since called external
+  package var disowned: [Warren_V1_ObjectName] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3677,53 +3684,92 @@ package nonisolated struct Warren_V1_ObjectName: Sendable {
 }
 
 /// What a stack consisted of after one deploy.
-package nonisolated struct Warren_V1_StackDeploy: Sendable {
+package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var stack: String = String()
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
 
-  package var number: UInt64 = 0
+  package var number: UInt64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
 
   package var meta: Warren_V1_Meta {
-    get {_meta ?? Warren_V1_Meta()}
-    set {_meta = newValue}
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
   }
   /// Returns true if `meta` has been explicitly set.
-  package var hasMeta: Bool {self._meta != nil}
+  package var hasMeta: Bool {_storage._meta != nil}
   /// Clears the value of `meta`. Subsequent reads from it will return its default value.
-  package mutating func clearMeta() {self._meta = nil}
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
 
   /// where a rollback from it leads; 0 = nowhere
-  package var previous: UInt64 = 0
+  package var previous: UInt64 {
+    get {_storage._previous}
+    set {_uniqueStorage()._previous = newValue}
+  }
 
   /// the deploy that it returned to, if it is a rollback
-  package var restores: UInt64 = 0
+  package var restores: UInt64 {
+    get {_storage._restores}
+    set {_uniqueStorage()._restores = newValue}
+  }
 
   /// it was read from labels
-  package var adopted: Bool = false
+  package var adopted: Bool {
+    get {_storage._adopted}
+    set {_uniqueStorage()._adopted = newValue}
+  }
 
   /// what differs from the deploy before
-  package var changes: [Warren_V1_ObjectName] = []
+  package var changes: [Warren_V1_ObjectName] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
 
   /// by service name
-  package var images: Dictionary<String,String> = [:]
+  package var images: Dictionary<String,String> {
+    get {_storage._images}
+    set {_uniqueStorage()._images = newValue}
+  }
 
   /// Stored only. `services` is empty if the specs were too large to keep.
-  package var services: [Warren_V1_ServiceSpec] = []
+  package var services: [Warren_V1_ServiceSpec] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
 
-  package var networks: [Warren_V1_Network] = []
+  package var networks: [Warren_V1_Network] {
+    get {_storage._networks}
+    set {_uniqueStorage()._networks = newValue}
+  }
 
-  package var secrets: [Warren_V1_Secret] = []
+  package var secrets: [Warren_V1_Secret] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
+  }
 
-  package var volumes: [String] = []
+  package var volumes: [String] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
+
+  /// in answers of the API only, never stored
+  package var failed: Bool {
+    get {_storage._failed}
+    set {_uniqueStorage()._failed = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _meta: Warren_V1_Meta? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// One statement of a plan, or of an operation's result. Programs read the kind, never the text.
@@ -3984,141 +4030,135 @@ package nonisolated struct Warren_V1_StoreCommand: Sendable {
   fileprivate var _proposedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-package nonisolated struct Warren_V1_StoreChange: @unchecked Sendable {
+package nonisolated struct Warren_V1_StoreChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Version the object must still have: 0 = must not exist. Mismatch rejects the whole command.
-  package var expectedVersion: UInt64 {
-    get {_storage._expectedVersion}
-    set {_uniqueStorage()._expectedVersion = newValue}
-  }
+  package var expectedVersion: UInt64 = 0
 
-  package var change: OneOf_Change? {
-    get {return _storage._change}
-    set {_uniqueStorage()._change = newValue}
-  }
+  package var change: Warren_V1_StoreChange.OneOf_Change? = nil
 
   package var cluster: Warren_V1_Cluster {
     get {
-      if case .cluster(let v)? = _storage._change {return v}
+      if case .cluster(let v)? = change {return v}
       return Warren_V1_Cluster()
     }
-    set {_uniqueStorage()._change = .cluster(newValue)}
+    set {change = .cluster(newValue)}
   }
 
   package var node: Warren_V1_Node {
     get {
-      if case .node(let v)? = _storage._change {return v}
+      if case .node(let v)? = change {return v}
       return Warren_V1_Node()
     }
-    set {_uniqueStorage()._change = .node(newValue)}
+    set {change = .node(newValue)}
   }
 
   package var service: Warren_V1_Service {
     get {
-      if case .service(let v)? = _storage._change {return v}
+      if case .service(let v)? = change {return v}
       return Warren_V1_Service()
     }
-    set {_uniqueStorage()._change = .service(newValue)}
+    set {change = .service(newValue)}
   }
 
   package var task: Warren_V1_Task {
     get {
-      if case .task(let v)? = _storage._change {return v}
+      if case .task(let v)? = change {return v}
       return Warren_V1_Task()
     }
-    set {_uniqueStorage()._change = .task(newValue)}
+    set {change = .task(newValue)}
   }
 
   package var token: Warren_V1_JoinToken {
     get {
-      if case .token(let v)? = _storage._change {return v}
+      if case .token(let v)? = change {return v}
       return Warren_V1_JoinToken()
     }
-    set {_uniqueStorage()._change = .token(newValue)}
+    set {change = .token(newValue)}
   }
 
   package var secret: Warren_V1_Secret {
     get {
-      if case .secret(let v)? = _storage._change {return v}
+      if case .secret(let v)? = change {return v}
       return Warren_V1_Secret()
     }
-    set {_uniqueStorage()._change = .secret(newValue)}
+    set {change = .secret(newValue)}
   }
 
   package var volume: Warren_V1_Volume {
     get {
-      if case .volume(let v)? = _storage._change {return v}
+      if case .volume(let v)? = change {return v}
       return Warren_V1_Volume()
     }
-    set {_uniqueStorage()._change = .volume(newValue)}
+    set {change = .volume(newValue)}
   }
 
   package var request: Warren_V1_RequestRecord {
     get {
-      if case .request(let v)? = _storage._change {return v}
+      if case .request(let v)? = change {return v}
       return Warren_V1_RequestRecord()
     }
-    set {_uniqueStorage()._change = .request(newValue)}
+    set {change = .request(newValue)}
   }
 
   package var remove: Warren_V1_ObjectReference {
     get {
-      if case .remove(let v)? = _storage._change {return v}
+      if case .remove(let v)? = change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {_uniqueStorage()._change = .remove(newValue)}
+    set {change = .remove(newValue)}
   }
 
   /// Changes nothing: only checks that the object still has the expected version.
   package var check: Warren_V1_ObjectReference {
     get {
-      if case .check(let v)? = _storage._change {return v}
+      if case .check(let v)? = change {return v}
       return Warren_V1_ObjectReference()
     }
-    set {_uniqueStorage()._change = .check(newValue)}
+    set {change = .check(newValue)}
   }
 
   package var secretValue: Warren_V1_SecretValue {
     get {
-      if case .secretValue(let v)? = _storage._change {return v}
+      if case .secretValue(let v)? = change {return v}
       return Warren_V1_SecretValue()
     }
-    set {_uniqueStorage()._change = .secretValue(newValue)}
+    set {change = .secretValue(newValue)}
   }
 
   package var network: Warren_V1_Network {
     get {
-      if case .network(let v)? = _storage._change {return v}
+      if case .network(let v)? = change {return v}
       return Warren_V1_Network()
     }
-    set {_uniqueStorage()._change = .network(newValue)}
+    set {change = .network(newValue)}
   }
 
   package var stack: Warren_V1_Stack {
     get {
-      if case .stack(let v)? = _storage._change {return v}
+      if case .stack(let v)? = change {return v}
       return Warren_V1_Stack()
     }
-    set {_uniqueStorage()._change = .stack(newValue)}
+    set {change = .stack(newValue)}
   }
 
   package var stackDeploy: Warren_V1_StackDeploy {
     get {
-      if case .stackDeploy(let v)? = _storage._change {return v}
+      if case .stackDeploy(let v)? = change {return v}
       return Warren_V1_StackDeploy()
     }
-    set {_uniqueStorage()._change = .stackDeploy(newValue)}
+    set {change = .stackDeploy(newValue)}
   }
 
   package var operation: Warren_V1_Operation {
     get {
-      if case .operation(let v)? = _storage._change {return v}
+      if case .operation(let v)? = change {return v}
       return Warren_V1_Operation()
     }
-    set {_uniqueStorage()._change = .operation(newValue)}
+    set {change = .operation(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4144,8 +4184,6 @@ package nonisolated struct Warren_V1_StoreChange: @unchecked Sendable {
   }
 
   package init() {}
-
-  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_ObjectReference: Sendable {
@@ -4779,48 +4817,42 @@ package nonisolated struct Warren_V1_RollBackStackRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// the deploy that must still be the current one; 0 = any
+  package var from: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Warren_V1_RollBackStackResponse: @unchecked Sendable {
+package nonisolated struct Warren_V1_RollBackStackResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var services: [Warren_V1_Service] {
-    get {_storage._services}
-    set {_uniqueStorage()._services = newValue}
-  }
+  package var services: [Warren_V1_Service] = []
 
   /// absent in the answer to a repeated request
-  package var findings: [Warren_V1_Finding] {
-    get {_storage._findings}
-    set {_uniqueStorage()._findings = newValue}
-  }
+  package var findings: [Warren_V1_Finding] = []
 
   /// that deletes what the earlier deploy did not have
-  package var operationID: String {
-    get {_storage._operationID}
-    set {_uniqueStorage()._operationID = newValue}
-  }
+  package var operationID: String = String()
 
   /// the stack's current one
   package var deploy: Warren_V1_StackDeploy {
-    get {_storage._deploy ?? Warren_V1_StackDeploy()}
-    set {_uniqueStorage()._deploy = newValue}
+    get {_deploy ?? Warren_V1_StackDeploy()}
+    set {_deploy = newValue}
   }
   /// Returns true if `deploy` has been explicitly set.
-  package var hasDeploy: Bool {_storage._deploy != nil}
+  package var hasDeploy: Bool {self._deploy != nil}
   /// Clears the value of `deploy`. Subsequent reads from it will return its default value.
-  package mutating func clearDeploy() {_uniqueStorage()._deploy = nil}
+  package mutating func clearDeploy() {self._deploy = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _deploy: Warren_V1_StackDeploy? = nil
 }
 
 package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
@@ -6526,6 +6558,31 @@ package nonisolated struct Warren_V1_ExportVolumeRequest: Sendable {
   /// its users, meanwhile
   package var stop: Bool = false
 
+  /// For RenewExport. The users start again when the export has made no progress for a minute; without it, for ten.
+  package var leaseID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RenewExportRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var leaseID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RenewExportResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -8179,7 +8236,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_AwaitedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AwaitedJob"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}job_id\0\u{3}job_revision\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{1}job\0\u{3}job_revision\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8188,7 +8245,7 @@ nonisolated extension Warren_V1_AwaitedJob: SwiftProtobuf.Message, SwiftProtobuf
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.job) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.jobRevision) }()
       default: break
       }
@@ -8199,8 +8256,8 @@ nonisolated extension Warren_V1_AwaitedJob: SwiftProtobuf.Message, SwiftProtobuf
     if self.revision != 0 {
       try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 1)
     }
-    if !self.jobID.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 2)
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 2)
     }
     if self.jobRevision != 0 {
       try visitor.visitSingularUInt64Field(value: self.jobRevision, fieldNumber: 3)
@@ -8210,7 +8267,7 @@ nonisolated extension Warren_V1_AwaitedJob: SwiftProtobuf.Message, SwiftProtobuf
 
   package static func ==(lhs: Warren_V1_AwaitedJob, rhs: Warren_V1_AwaitedJob) -> Bool {
     if lhs.revision != rhs.revision {return false}
-    if lhs.jobID != rhs.jobID {return false}
+    if lhs.job != rhs.job {return false}
     if lhs.jobRevision != rhs.jobRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -11158,7 +11215,7 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11173,6 +11230,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.deploys) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.deleting) }()
       case 7: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.prunedImages) }()
+      case 8: try { try decoder.decodeRepeatedUInt64Field(value: &self.failedDeploys) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.disowned) }()
       default: break
       }
     }
@@ -11204,6 +11263,12 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.prunedImages.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.prunedImages, fieldNumber: 7)
     }
+    if !self.failedDeploys.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.failedDeploys, fieldNumber: 8)
+    }
+    if !self.disowned.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.disowned, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11215,6 +11280,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.deploys != rhs.deploys {return false}
     if lhs.deleting != rhs.deleting {return false}
     if lhs.prunedImages != rhs.prunedImages {return false}
+    if lhs.failedDeploys != rhs.failedDeploys {return false}
+    if lhs.disowned != rhs.disowned {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11257,88 +11324,153 @@ nonisolated extension Warren_V1_ObjectName: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0")
+
+  fileprivate class _StorageClass {
+    var _stack: String = String()
+    var _number: UInt64 = 0
+    var _meta: Warren_V1_Meta? = nil
+    var _previous: UInt64 = 0
+    var _restores: UInt64 = 0
+    var _adopted: Bool = false
+    var _changes: [Warren_V1_ObjectName] = []
+    var _images: Dictionary<String,String> = [:]
+    var _services: [Warren_V1_ServiceSpec] = []
+    var _networks: [Warren_V1_Network] = []
+    var _secrets: [Warren_V1_Secret] = []
+    var _volumes: [String] = []
+    var _failed: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _stack = source._stack
+      _number = source._number
+      _meta = source._meta
+      _previous = source._previous
+      _restores = source._restores
+      _adopted = source._adopted
+      _changes = source._changes
+      _images = source._images
+      _services = source._services
+      _networks = source._networks
+      _secrets = source._secrets
+      _volumes = source._volumes
+      _failed = source._failed
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.stack) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.previous) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.restores) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.adopted) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
-      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.images) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
-      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._number) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._previous) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._restores) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._adopted) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
+        case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._images) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._services) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._secrets) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._failed) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.stack.isEmpty {
-      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 1)
-    }
-    if self.number != 0 {
-      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 2)
-    }
-    try { if let v = self._meta {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if self.previous != 0 {
-      try visitor.visitSingularUInt64Field(value: self.previous, fieldNumber: 4)
-    }
-    if self.restores != 0 {
-      try visitor.visitSingularUInt64Field(value: self.restores, fieldNumber: 5)
-    }
-    if self.adopted != false {
-      try visitor.visitSingularBoolField(value: self.adopted, fieldNumber: 6)
-    }
-    if !self.changes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 7)
-    }
-    if !self.images.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.images, fieldNumber: 8)
-    }
-    if !self.services.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 9)
-    }
-    if !self.networks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 10)
-    }
-    if !self.secrets.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 11)
-    }
-    if !self.volumes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 12)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 1)
+      }
+      if _storage._number != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._number, fieldNumber: 2)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._previous != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._previous, fieldNumber: 4)
+      }
+      if _storage._restores != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._restores, fieldNumber: 5)
+      }
+      if _storage._adopted != false {
+        try visitor.visitSingularBoolField(value: _storage._adopted, fieldNumber: 6)
+      }
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 7)
+      }
+      if !_storage._images.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._images, fieldNumber: 8)
+      }
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._services, fieldNumber: 9)
+      }
+      if !_storage._networks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 10)
+      }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._secrets, fieldNumber: 11)
+      }
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._volumes, fieldNumber: 12)
+      }
+      if _storage._failed != false {
+        try visitor.visitSingularBoolField(value: _storage._failed, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StackDeploy, rhs: Warren_V1_StackDeploy) -> Bool {
-    if lhs.stack != rhs.stack {return false}
-    if lhs.number != rhs.number {return false}
-    if lhs._meta != rhs._meta {return false}
-    if lhs.previous != rhs.previous {return false}
-    if lhs.restores != rhs.restores {return false}
-    if lhs.adopted != rhs.adopted {return false}
-    if lhs.changes != rhs.changes {return false}
-    if lhs.images != rhs.images {return false}
-    if lhs.services != rhs.services {return false}
-    if lhs.networks != rhs.networks {return false}
-    if lhs.secrets != rhs.secrets {return false}
-    if lhs.volumes != rhs.volumes {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._previous != rhs_storage._previous {return false}
+        if _storage._restores != rhs_storage._restores {return false}
+        if _storage._adopted != rhs_storage._adopted {return false}
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._images != rhs_storage._images {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._networks != rhs_storage._networks {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._failed != rhs_storage._failed {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11762,328 +11894,290 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0")
 
-  fileprivate class _StorageClass {
-    var _expectedVersion: UInt64 = 0
-    var _change: Warren_V1_StoreChange.OneOf_Change?
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _expectedVersion = source._expectedVersion
-      _change = source._change
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._expectedVersion) }()
-        case 2: try {
-          var v: Warren_V1_Cluster?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .cluster(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .cluster(v)
-          }
-        }()
-        case 3: try {
-          var v: Warren_V1_Node?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .node(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .node(v)
-          }
-        }()
-        case 4: try {
-          var v: Warren_V1_Service?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .service(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .service(v)
-          }
-        }()
-        case 5: try {
-          var v: Warren_V1_Task?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .task(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .task(v)
-          }
-        }()
-        case 6: try {
-          var v: Warren_V1_JoinToken?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .token(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .token(v)
-          }
-        }()
-        case 7: try {
-          var v: Warren_V1_Secret?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .secret(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .secret(v)
-          }
-        }()
-        case 8: try {
-          var v: Warren_V1_Volume?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .volume(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .volume(v)
-          }
-        }()
-        case 9: try {
-          var v: Warren_V1_RequestRecord?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .request(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .request(v)
-          }
-        }()
-        case 10: try {
-          var v: Warren_V1_ObjectReference?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .remove(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .remove(v)
-          }
-        }()
-        case 11: try {
-          var v: Warren_V1_ObjectReference?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .check(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .check(v)
-          }
-        }()
-        case 12: try {
-          var v: Warren_V1_SecretValue?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .secretValue(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .secretValue(v)
-          }
-        }()
-        case 13: try {
-          var v: Warren_V1_Network?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .network(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .network(v)
-          }
-        }()
-        case 14: try {
-          var v: Warren_V1_Stack?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .stack(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .stack(v)
-          }
-        }()
-        case 15: try {
-          var v: Warren_V1_StackDeploy?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .stackDeploy(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .stackDeploy(v)
-          }
-        }()
-        case 16: try {
-          var v: Warren_V1_Operation?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .operation(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .operation(v)
-          }
-        }()
-        default: break
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.expectedVersion) }()
+      case 2: try {
+        var v: Warren_V1_Cluster?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .cluster(let m) = current {v = m}
         }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .cluster(v)
+        }
+      }()
+      case 3: try {
+        var v: Warren_V1_Node?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .node(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .node(v)
+        }
+      }()
+      case 4: try {
+        var v: Warren_V1_Service?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .service(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .service(v)
+        }
+      }()
+      case 5: try {
+        var v: Warren_V1_Task?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .task(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .task(v)
+        }
+      }()
+      case 6: try {
+        var v: Warren_V1_JoinToken?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .token(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .token(v)
+        }
+      }()
+      case 7: try {
+        var v: Warren_V1_Secret?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .secret(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .secret(v)
+        }
+      }()
+      case 8: try {
+        var v: Warren_V1_Volume?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .volume(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .volume(v)
+        }
+      }()
+      case 9: try {
+        var v: Warren_V1_RequestRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .request(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .request(v)
+        }
+      }()
+      case 10: try {
+        var v: Warren_V1_ObjectReference?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .remove(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .remove(v)
+        }
+      }()
+      case 11: try {
+        var v: Warren_V1_ObjectReference?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .check(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .check(v)
+        }
+      }()
+      case 12: try {
+        var v: Warren_V1_SecretValue?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .secretValue(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .secretValue(v)
+        }
+      }()
+      case 13: try {
+        var v: Warren_V1_Network?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .network(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .network(v)
+        }
+      }()
+      case 14: try {
+        var v: Warren_V1_Stack?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .stack(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .stack(v)
+        }
+      }()
+      case 15: try {
+        var v: Warren_V1_StackDeploy?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .stackDeploy(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .stackDeploy(v)
+        }
+      }()
+      case 16: try {
+        var v: Warren_V1_Operation?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .operation(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .operation(v)
+        }
+      }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._expectedVersion != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._expectedVersion, fieldNumber: 1)
-      }
-      switch _storage._change {
-      case .cluster?: try {
-        guard case .cluster(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      }()
-      case .node?: try {
-        guard case .node(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      }()
-      case .service?: try {
-        guard case .service(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      }()
-      case .task?: try {
-        guard case .task(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      }()
-      case .token?: try {
-        guard case .token(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      }()
-      case .secret?: try {
-        guard case .secret(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-      }()
-      case .volume?: try {
-        guard case .volume(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-      }()
-      case .request?: try {
-        guard case .request(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-      }()
-      case .remove?: try {
-        guard case .remove(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-      }()
-      case .check?: try {
-        guard case .check(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-      }()
-      case .secretValue?: try {
-        guard case .secretValue(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-      }()
-      case .network?: try {
-        guard case .network(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-      }()
-      case .stack?: try {
-        guard case .stack(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-      }()
-      case .stackDeploy?: try {
-        guard case .stackDeploy(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-      }()
-      case .operation?: try {
-        guard case .operation(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
-      }()
-      case nil: break
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.expectedVersion != 0 {
+      try visitor.visitSingularUInt64Field(value: self.expectedVersion, fieldNumber: 1)
+    }
+    switch self.change {
+    case .cluster?: try {
+      guard case .cluster(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .node?: try {
+      guard case .node(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .service?: try {
+      guard case .service(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .task?: try {
+      guard case .task(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .token?: try {
+      guard case .token(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .secret?: try {
+      guard case .secret(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .volume?: try {
+      guard case .volume(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    case .request?: try {
+      guard case .request(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    }()
+    case .remove?: try {
+      guard case .remove(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    }()
+    case .check?: try {
+      guard case .check(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case .secretValue?: try {
+      guard case .secretValue(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    }()
+    case .network?: try {
+      guard case .network(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    }()
+    case .stack?: try {
+      guard case .stack(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    }()
+    case .stackDeploy?: try {
+      guard case .stackDeploy(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    }()
+    case .operation?: try {
+      guard case .operation(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    }()
+    case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StoreChange, rhs: Warren_V1_StoreChange) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._expectedVersion != rhs_storage._expectedVersion {return false}
-        if _storage._change != rhs_storage._change {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.expectedVersion != rhs.expectedVersion {return false}
+    if lhs.change != rhs.change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13228,7 +13322,7 @@ nonisolated extension Warren_V1_GetStackResponse: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_RollBackStackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RollBackStackRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}to\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}to\0\u{3}request_id\0\u{1}from\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13239,6 +13333,7 @@ nonisolated extension Warren_V1_RollBackStackRequest: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.to) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.from) }()
       default: break
       }
     }
@@ -13254,6 +13349,9 @@ nonisolated extension Warren_V1_RollBackStackRequest: SwiftProtobuf.Message, Swi
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
+    if self.from != 0 {
+      try visitor.visitSingularUInt64Field(value: self.from, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13261,6 +13359,7 @@ nonisolated extension Warren_V1_RollBackStackRequest: SwiftProtobuf.Message, Swi
     if lhs.name != rhs.name {return false}
     if lhs.to != rhs.to {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.from != rhs.from {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13270,88 +13369,46 @@ nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, Sw
   package static let protoMessageName: String = _protobuf_package + ".RollBackStackResponse"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}findings\0\u{3}operation_id\0\u{1}deploy\0")
 
-  fileprivate class _StorageClass {
-    var _services: [Warren_V1_Service] = []
-    var _findings: [Warren_V1_Finding] = []
-    var _operationID: String = String()
-    var _deploy: Warren_V1_StackDeploy? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _services = source._services
-      _findings = source._findings
-      _operationID = source._operationID
-      _deploy = source._deploy
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._services) }()
-        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._findings) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._operationID) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._deploy) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.operationID) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._deploy) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._services.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._services, fieldNumber: 1)
-      }
-      if !_storage._findings.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._findings, fieldNumber: 2)
-      }
-      if !_storage._operationID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._operationID, fieldNumber: 3)
-      }
-      try { if let v = _storage._deploy {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 1)
     }
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
+    if !self.operationID.isEmpty {
+      try visitor.visitSingularStringField(value: self.operationID, fieldNumber: 3)
+    }
+    try { if let v = self._deploy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_RollBackStackResponse, rhs: Warren_V1_RollBackStackResponse) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._services != rhs_storage._services {return false}
-        if _storage._findings != rhs_storage._findings {return false}
-        if _storage._operationID != rhs_storage._operationID {return false}
-        if _storage._deploy != rhs_storage._deploy {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.services != rhs.services {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.operationID != rhs.operationID {return false}
+    if lhs._deploy != rhs._deploy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16515,7 +16572,7 @@ nonisolated extension Warren_V1_MoveVolumeProgress: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_ExportVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}stop\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}stop\0\u{3}lease_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16525,6 +16582,7 @@ nonisolated extension Warren_V1_ExportVolumeRequest: SwiftProtobuf.Message, Swif
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.stop) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.leaseID) }()
       default: break
       }
     }
@@ -16537,12 +16595,65 @@ nonisolated extension Warren_V1_ExportVolumeRequest: SwiftProtobuf.Message, Swif
     if self.stop != false {
       try visitor.visitSingularBoolField(value: self.stop, fieldNumber: 2)
     }
+    if !self.leaseID.isEmpty {
+      try visitor.visitSingularStringField(value: self.leaseID, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ExportVolumeRequest, rhs: Warren_V1_ExportVolumeRequest) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.stop != rhs.stop {return false}
+    if lhs.leaseID != rhs.leaseID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RenewExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RenewExportRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.leaseID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.leaseID.isEmpty {
+      try visitor.visitSingularStringField(value: self.leaseID, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RenewExportRequest, rhs: Warren_V1_RenewExportRequest) -> Bool {
+    if lhs.leaseID != rhs.leaseID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RenewExportResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RenewExportResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RenewExportResponse, rhs: Warren_V1_RenewExportResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -48,7 +48,7 @@ import Testing
     #expect(cluster.founder == 1_800_000_000_000 && cluster.lastMemberID == cluster.founder && after.node("m1")?.memberID == cluster.founder)
     #expect(after.node("m1")?.keys == ["key of m1"], "its certificate holds")
     #expect(cluster.formerManagers.map(\.node) == ["m2", "m3"] && cluster.formerManagers.map(\.raftAddress) == ["m2:7946", "m3:7946"])
-    #expect(Set(after.tasks.map(\.id)) == ["t0", "t3", "t4"], "nobody could say that those of m2 and m3 have stopped")
+    #expect(Set(after.tasks.map(\.id)) == ["t0", "t3"], "nobody could say that those of m2 and m3 have stopped")
     #expect(after.tasks(onNode: "m3").isEmpty)
     #expect(after.index > before.index && cluster.meta.version == after.index)
   }
@@ -72,7 +72,7 @@ import Testing
     #expect(after.tasks(onNode: "m1").map(\.id) == ["t0"], "its containers may still be there")
     // The log has none of the new name: the manager announces itself.
     let renamed = try refounding("m9", backup: backup)(before)
-    #expect(Set(renamed.nodes.map(\.id)) == ["w1"] && Set(renamed.tasks.map(\.id)) == ["t3", "t4"])
+    #expect(Set(renamed.nodes.map(\.id)) == ["w1"] && Set(renamed.tasks.map(\.id)) == ["t3"])
   }
 
   /// A worker that was away all the time has its certificate from before the first one.
@@ -106,7 +106,7 @@ import Testing
 
   @Test func aManagerWithoutContainersKeepsNoTasks() throws {
     let after = try refounding(containers: false)(before)
-    #expect(after.node("m1")?.roles == [.manager] && Set(after.tasks.map(\.id)) == ["t3", "t4"])
+    #expect(after.node("m1")?.roles == [.manager] && Set(after.tasks.map(\.id)) == ["t3"])
   }
 
   @Test func aStateWithoutAClusterIsRefused() {
@@ -116,7 +116,7 @@ import Testing
   @Test func whatALogIsMadeOfIsReadBack() throws {
     let after = try refounding()(before)
     let read = try StoredState.view(snapshot: (after.index + 3, try StoredState.snapshot(of: after)), entries: [])
-    #expect(Set(read.nodes.map(\.id)) == ["m1", "w1"] && read.cluster == after.cluster && read.tasks.count == 3)
+    #expect(Set(read.nodes.map(\.id)) == ["m1", "w1"] && read.cluster == after.cluster && read.tasks.count == 2)
   }
 
   /// As a manager that was away has it, which has to know the newest authority before it speaks with anybody.

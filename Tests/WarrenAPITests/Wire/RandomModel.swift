@@ -198,6 +198,7 @@ extension RandomModel {
     value.waitsToStart = bool()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
+    value.awaitedJobs = list { AwaitedJob(revision: $0.uint64(), job: $0.text(), jobRevision: $0.uint64()) }
     value.virtualIP = optional { $0.address() }
     value.revisions = (0..<int(0...2)).map { _ in
       var revision = ServiceRevision(number: uint64(), task: taskSpec(), madeAt: time())
@@ -301,6 +302,7 @@ extension RandomModel {
     var value = ClusterSecret(id: Identifier(text()), kind: pick(ClusterSecret.Kind.allCases), name: text())
     (value.version, value.versionCreatedAt, value.bindings) = (uint64(), time(), uint64())
     (value.isMemoryOnly, value.username) = (bool(), text())
+    value.highestVersion = uint64()
     value.meta = meta()
     value.labels = labels()
     value.unknown = unknown()

@@ -18,6 +18,9 @@ struct WireRoundTripTests {
     WireKind({ $0.volume() }, wire: { $0.wire }, model: { try ClusterVolume(wire: $0) }),
     WireKind({ $0.network() }, wire: { $0.wire }, model: { ClusterNetwork(wire: $0) }),
     WireKind({ $0.request() }, wire: { $0.wire }, model: { try RequestRecord(wire: $0) }),
+    WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
+    WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
+    WireKind({ $0.operation() }, wire: { $0.wire }, model: { try ClusterOperation(wire: $0) }),
 
     WireKind({ $0.nodeSecret() }, wire: { $0.wire }, model: { try NodeSecret(wire: $0) }),
     WireKind({ $0.networkRecord() }, wire: { $0.wire }, model: { NetworkRecord(wire: $0) }),
@@ -40,6 +43,7 @@ struct WireRoundTripTests {
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks",
+    "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     // These name the task or the node that a value is for.
     "LogOperation.task", "ExecStart.task", "ExecStart.service", "Image.node_id", "Peer.node_id", "Usage.node_id",
     "LogEntry.task_id", "LogEntry.service_name", "LogEntry.slot", "LogEntry.node_id",
@@ -151,6 +155,12 @@ struct WireRoundTripTests {
     same([Rollout.State.running, .paused, .completed, .staged, .promoted], Warren_V1_RolloutState.self)
     same([LogLine.Stream.stdout, .stderr], Warren_V1_LogStream.self)
     same([TaskHealth.State.starting, .healthy, .unhealthy], Warren_V1_HealthState.self)
+    same(RandomModel.findingKinds, Warren_V1_FindingKind.self)
+    same([Finding.Severity.info, .warning], Warren_V1_Severity.self)
+    same(RandomModel.operationKinds, Warren_V1_OperationKind.self)
+    same(RandomModel.operationStates, Warren_V1_OperationState.self)
+    same(RandomModel.operationSteps, Warren_V1_OperationStep.self)
+    for kind in RandomModel.objectKinds { #expect("\(ObjectName(kind, "").wire.kind)" == "\(kind)") }
     same(MeshPeerStatus.Path.allCases, Warren_V1_PeerPath.self)
     same([TaskEndpoint.State.notReady, .serving, .stopping, .onBridge], Warren_V1_TaskEndpoint.State.self)
   }

@@ -1,0 +1,87 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite struct StackMembershipTests {
+  private var fixture: StackFixture
+
+  init() throws { fixture = try StackFixture() }
+
+  @Test mutating func aStackNamesItsMembersAndWhatItBorrows() throws {
+    try fixture.cluster.update { try $0.create(ClusterNetwork(id: "p", name: "proxy")) }
+    var file = StackFixture.database()
+    file.services[0].task.networks.append(NetworkAttachment(name: "proxy"))
+    file.externals = [ObjectName(.network, "proxy")]
+    let outcome = try fixture.deploy(file)
+    #expect(outcome.findings.summary == ["created network back", "created secret key", "created volume data"])
+    #expect(
+      try fixture.stack().members.map(\.description) == ["service db", "secret key", "volume data", "network back"])
+    #expect(try fixture.stack().borrowed == file.externals)
+  }
+
+  @Test mutating func aDeployThatChangesNothingWritesNothing() throws {
+    try fixture.deploy(StackFixture.database())
+    let index = fixture.view.index
+    try fixture.deploy(StackFixture.database(), prunes: true)
+    #expect(fixture.view.index == index)
+  }
+
+  @Test mutating func labelledObjectsAreAdoptedWithNoServiceOrTaskWritten() throws {
+    try fixture.setManager(level: .stacks)
+    try fixture.deploy(StackFixture.database())
+    #expect(fixture.view.stacks.isEmpty && fixture.view.cluster?.featureLevel ?? .base < .operations)
+    let refusal = #expect(throws: WarrenError.self) { try fixture.stack() }
+    #expect(refusal?.reason == .managersTooOld)
+
+    let before = fixture.view
+    try fixture.setManager(level: .current)
+    try fixture.settle()
+    #expect(fixture.view.services == before.services && fixture.view.tasks == before.tasks)
+    #expect(try fixture.stack().members.count == 4)
+    #expect(fixture.view.deploys(of: try fixture.stack()).map(\.isAdopted) == [true])
+
+    try fixture.deploy(StackFixture.database(secret: "two"))
+    try fixture.rollBack()
+    #expect(try fixture.secret(of: "db") == "one")
+  }
+
+  @Test mutating func aStackSurvivesASnapshot() throws {
+    try fixture.deploy(StackFixture.database())
+    try fixture.cluster.update { _ = try $0.startDeletion(ofStack: "shop", withVolumes: true) }
+    let view = fixture.view
+    #expect(view.stacks.count == 1 && view.stackDeploys.count == 1 && view.operations.count == 1)
+    #expect(try StoreView(snapshot: view.encodeSnapshot(), index: view.index) == view)
+  }
+
+  @Test mutating func thePlanHasTypedFindingsWithPositions() throws {
+    try fixture.deploy(StackFixture.database())
+    let web = StackFixture.service("web") { $0.task.placement.constraints = ["node.id==absent"] }
+    let file = StackFixture.File(services: [web], externals: [ObjectName(.volume, "missing")])
+    let deploy = try Deploy(fixture.request(file)) { .random() }
+    var transaction = StoreTransaction(base: fixture.view)
+    let outcome = try deploy.apply(to: &transaction, .init(sealer: fixture.sealer, now: .epoch, isDryRun: true))
+    #expect(outcome.findings.summary == ["missingExternal volume missing", "orphaned service db"])
+    let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: .epoch).findings
+    #expect(placement.summary == ["unplaceable service web"] && placement.first?.position == "compose.yaml:1:1")
+    #expect(#expect(throws: WarrenError.self) { try fixture.deploy(file) }?.code == .notFound)
+  }
+
+  @Test mutating func aChangedSecretRollsItsUsersInOtherStacks() throws {
+    try fixture.deploy(StackFixture.database())
+    let reader = StackFixture.service("reader", StackFixture.uses(secret: "key"))
+    try fixture.deploy(.init(name: "other", services: [reader], externals: [ObjectName(ObjectName.Kind.secret, "key")]))
+    let outcome = try fixture.deploy(StackFixture.database(secret: "two"))
+    #expect(outcome.findings.summary == ["updated secret key", "updated service reader"])
+    #expect(try fixture.secret(of: "reader") == "two")
+    try fixture.rollBack()
+    #expect(try fixture.secret(of: "reader") == "one")
+  }
+
+  @Test mutating func aRequestMustLabelItsServices() throws {
+    var request = fixture.request(StackFixture.database())
+    request.stack = "other"
+    #expect(#expect(throws: WarrenError.self) { try fixture.commit(request) }?.code == .invalidArgument)
+  }
+}

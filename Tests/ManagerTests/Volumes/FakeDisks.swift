@@ -1,0 +1,92 @@
+import ClusterModel
+import NIOConcurrencyHelpers
+import TestKit
+
+@testable import Manager
+
+/// The volume directories of several nodes. A directory's content is its archive.
+final class FakeDisks: Sendable {
+  struct Directory: Equatable {
+    var name: String
+    var content: String
+  }
+
+  struct State {
+    var directories: [NodeID: [String: Directory]] = [:]
+    var disconnected: Set<NodeID> = []
+    /// Calls of this name wait until it is changed.
+    var held: String?
+    var waitingCalls = 0
+    var importError: WarrenError?
+    var corruptsImports = false
+  }
+
+  let state = NIOLockedValueBox(State())
+
+  var copier: VolumeCopier {
+    VolumeCopier { node in
+      self.state.withLockedValue { $0.disconnected.contains(node) } ? nil : Disk(node: node, disks: self)
+    }
+  }
+
+  func change(_ body: (inout State) -> Void) { state.withLockedValue(body) }
+
+  /// The contents of the node's directories, sorted.
+  func contents(on node: NodeID) -> [String] {
+    state.withLockedValue { $0.directories[node, default: [:]].values.map(\.content).sorted() }
+  }
+
+  func awaitHeldCall() async throws {
+    try await eventually("a held call") { state.withLockedValue { $0.waitingCalls > 0 } }
+  }
+
+  private struct Disk: VolumeOperations {
+    let node: NodeID
+    let disks: FakeDisks
+
+    private func begin(_ call: String) async throws {
+      if disks.state.withLockedValue({ $0.held == call }) {
+        disks.change { $0.waitingCalls += 1 }
+        defer { disks.change { $0.waitingCalls -= 1 } }
+        try await eventually("the release of \(call)") { disks.state.withLockedValue { $0.held != call } }
+      }
+      if disks.state.withLockedValue({ $0.disconnected.contains(node) }) { throw ConnectedWorkers.lost(node) }
+    }
+
+    private func content(_ data: String) throws -> String {
+      if let directory = disks.state.withLockedValue({ $0.directories[node]?[data] }) { return directory.content }
+      throw WarrenError(.dataLoss, "\(data) is not on \(node)")
+    }
+
+    func listVolumes(_ data: String?, withSizes: Bool) -> [VolumeCopy] {
+      disks.state.withLockedValue { $0.directories[node] ?? [:] }.filter { data == nil || $0.key == data }.map {
+        VolumeCopy(dataID: $0.key, name: $0.value.name, sizeBytes: withSizes ? Int64($0.value.content.count) : nil)
+      }
+    }
+
+    func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
+      try await begin("export")
+      try await write(Array(try content(data).utf8))
+    }
+
+    func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws {
+      let bytes = NIOLockedValueBox<[UInt8]>([])
+      try await archive { chunk in bytes.withLockedValue { $0 += chunk } }
+      try disks.state.withLockedValue { state in
+        if let error = state.importError { throw error }
+        let content = String(decoding: bytes.withLockedValue { $0 }, as: UTF8.self) + (state.corruptsImports ? "!" : "")
+        state.directories[node, default: [:]][data] = Directory(name: name, content: content)
+      }
+    }
+
+    func checksum(ofVolume data: String) async throws -> String {
+      try await begin("checksum")
+      return try content(data)
+    }
+
+    func deleteVolume(_ data: String) async throws {
+      try await begin("delete")
+      disks.change { $0.directories[node]?[data] = nil }
+    }
+  }
+}

@@ -1,0 +1,131 @@
+import ClusterModel
+import Foundation
+import GRPCCore
+import TestKit
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import Manager
+
+extension VolumeFixture {
+  fileprivate func create(_ name: String, on node: String = "", request id: String = "") async throws -> String {
+    var request = Warren_V1_CreateVolumeRequest()
+    request.name = name
+    request.nodeID = node
+    request.requestID = id
+    return try await client.call { [request] in try await $0.createVolume(request) }.volume.id
+  }
+
+  fileprivate func delete(_ id: String, force: Bool = false) async throws {
+    try await client.deleteVolume(.with { $0.id = id }, force: force, .defaults)
+  }
+
+  fileprivate func importArchive(_ name: String, _ content: String, replace: Bool = false, isWhole: Bool = true)
+    async throws
+  {
+    var request = Warren_V1_ImportVolumeRequest()
+    request.name = name
+    request.replace = replace
+    request.chunk = Data(content.utf8)
+    request.end = isWhole
+    _ = try await client.stream { [request] in try await $0.importVolume { try await $0.write(request) } }
+  }
+
+  fileprivate func move(to node: String) async throws -> [String] {
+    var request = Warren_V1_MoveVolumeRequest()
+    request.id = "data"
+    request.nodeID = node
+    return try await client.stream { [request] stub in
+      try await stub.moveVolume(request) { try await $0.messages.reduce([]) { $0 + [$1.step] } }
+    }
+  }
+}
+
+@Suite(.timeLimit(.minutes(10))) struct VolumeCallTests {
+  @Test func createChecksNameAndNodeAndIsDoneOnce() async throws {
+    try await VolumeFixture.run { fixture in
+      let id = try await fixture.create("new", on: "n2", request: "r1")
+      #expect(try await fixture.create("new", on: "n2", request: "r1") == id)
+      #expect(fixture.view.volume(named: "new")?.nodeID == "n2")
+      #expect(await failure { _ = try await fixture.create("NEW") }?.code == .alreadyExists)
+      #expect(await failure { _ = try await fixture.create("a b") }?.code == .invalidArgument)
+      try await fixture.setDown("n3")
+      #expect(await failure { _ = try await fixture.create("far", on: "n3") }?.code == .failedPrecondition)
+    }
+  }
+
+  @Test func theListShowsUsersSizesAndWhatTheDisksLack() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addUser()
+      try await fixture.addVolume("lost", "x", on: "n2")
+      try await fixture.setDown("n3")
+      fixture.disks.change { $0.directories["n2"] = ["stray": .init(name: "old", content: "y")] }
+      let list = try await fixture.client.allVolumes(sizes: true, .defaults)
+      #expect(list.volumes.map(\.name) == ["data", "lost", "old"] && list.notes == ["node n3 did not answer"])
+      #expect(
+        list.volumes.map(\.missing) == [false, true, false] && list.volumes.map(\.unknown) == [false, false, true])
+      let data = try await fixture.client.volume("data", .defaults)
+      #expect(data.services == ["db"] && data.sizeBytes == 4)
+    }
+  }
+
+  @Test func deleteRefusesAVolumeThatIsUsedOrOutOfReach() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addUser()
+      try await fixture.addVolume("near", "a", on: "n2")
+      try await fixture.addVolume("far", "b", on: "n3")
+      try await fixture.setDown("n3")
+      for name in ["data", "far"] {
+        #expect(await failure { try await fixture.delete(name) }?.code == .failedPrecondition)
+      }
+      try await fixture.delete("near")
+      try await fixture.delete("far", force: true)
+      #expect(fixture.view.volumes.map(\.name) == ["data"] && fixture.allContents == ["b", "rows"])
+    }
+  }
+
+  @Test func releasedDataStaysOnItsDiskAndIsAdoptedAgain() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addUser()
+      _ = try await fixture.client.call { try await $0.releaseVolume(.with { $0.id = "data" }) }
+      try await fixture.stopUser()
+      #expect(fixture.view.volume(named: "data")?.nodeID == nil && fixture.allContents == ["rows"])
+      _ = try await fixture.client.call { try await $0.adoptVolume(.with { $0.id = "id-data" }) }
+      #expect(try fixture.place() == "n1: rows")
+    }
+  }
+
+  @Test func importReplacesDataOnlyWhenAskedAndWhole() async throws {
+    try await VolumeFixture.run { fixture in
+      let unasked = await failure { try await fixture.importArchive("data", "new") }
+      #expect(unasked?.code == .alreadyExists)
+      let cut = await failure { try await fixture.importArchive("data", "ne", replace: true, isWhole: false) }
+      #expect(cut?.code == .invalidArgument)
+      #expect(try fixture.place() == "n1: rows")
+      try await fixture.importArchive("data", "new", replace: true)
+      try await fixture.importArchive("other", "more")
+      #expect(try fixture.place() == "n1: new" && fixture.allContents == ["more", "new"])
+      #expect(try await fixture.export(stop: false) == "new")
+    }
+  }
+
+  @Test func theReleasedMoveCallStoresNoOperation() async throws {
+    try await VolumeFixture.run { fixture in
+      let steps = try await fixture.move(to: "n2")
+      #expect(steps == ["stopping", "copying data", "verifying data", "done"])
+      #expect(try fixture.place() == "n2: rows" && fixture.allContents == ["rows"] && fixture.view.operations.isEmpty)
+    }
+  }
+
+  @Test func theReleasedMoveCallIsUndoneWhenItEndsEarly() async throws {
+    try await VolumeFixture.run { fixture in
+      fixture.disks.change { $0.held = "checksum" }
+      let call = Task { try await fixture.move(to: "n2") }
+      try await fixture.disks.awaitHeldCall()
+      call.cancel()
+      try await eventually("the undo") { try fixture.place() == "n1: rows" && fixture.allContents == ["rows"] }
+    }
+  }
+}
