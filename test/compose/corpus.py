@@ -33,6 +33,8 @@ DIFFERENT = {
     "cmd-bs-quoted": "args",
     # As in Swarm, the long form creates a missing directory only with create_host_path.
     "bind-options": "mounts",
+    # Compose turns links into depends_on. Here that would wait for health, which can deadlock a file that ran.
+    "keys-links": "startsAfter",
 }
 # The kinds of refusal that docs/guides/compose.md lists. Of the forms, only these are refused.
 REASONS = ("has no counterpart in Warren", "does not exist; create it")

@@ -112,9 +112,9 @@ struct ComposeService {
           ? "whose profile is not selected; select it with --profile" : "which is not in this file; add it"
         throw DocumentError(dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
       }
+      spec.startsAfter.append(resources.scoped(dependency.name))
       if dependency.hasToComplete { spec.startsAfterCompletion.append(resources.scoped(dependency.name)) }
     }
-    spec.startsAfter = siblings.startOrder[key, default: []].map(resources.scoped)
     let localTargets = Set(volumes.filter(\.isLocal).map(\.mount.target))
     return DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
   }

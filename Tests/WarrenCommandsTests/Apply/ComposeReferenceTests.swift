@@ -9,16 +9,6 @@ struct ComposeReferenceTests {
     try Documents().stack("services: {\(services)}").services.map(\.spec.startsAfter)
   }
 
-  @Test func linkIsADependency() throws {
-    let services = "a: {image: x, depends_on: [c], links: ['b:db', b, c, absent]}, b: {image: x}, c: {image: x}"
-    #expect(try startOrder(services) == [["shop_c", "shop_b"], [], []])
-  }
-
-  @Test func linksInACycleSetNoOrder() throws {
-    #expect(try startOrder("a: {image: x, links: [b]}, b: {image: x, links: [a]}") == [[], []])
-    #expect(try startOrder("a: {image: x, links: [b]}, b: {image: x, depends_on: [a]}") == [[], ["shop_a"]])
-  }
-
   @Test func cycleBehindAnotherServiceIsNamed() throws {
     let services = "a: {image: x, depends_on: [b]}, b: {image: x, depends_on: [c]}, c: {image: x, depends_on: [b]}"
     #expect(try Documents().refusal("services: {\(services)}").contains("the next: b after c after b;"))
