@@ -67,7 +67,9 @@ view_containers() {
 view_process() {
   # shellcheck disable=SC2016 # the container's shell expands it
   c h2 tasks exec --exec-id "view-$RANDOM" "$1" sh -c '
-    hostname; id; pwd; echo "$GREETING"; ulimit -Sn; ulimit -Hn
+    hostname; id; pwd; echo "$GREETING"
+    # Of the first process: runc 1.1 sometimes raises the soft limit of one that it adds.
+    busybox awk "/^Max open files/ { print \$4; print \$5 }" /proc/1/limits
     busybox grep -E "^(CapBnd|NoNewPrivs)" /proc/self/status
     busybox awk "\$2 ~ /^\/(scratch|host\/hosts)?\$/ { print \$2, substr(\$4, 1, 2) }" /proc/mounts | busybox sort
     busybox stat -c "%n %F" /dev/sink

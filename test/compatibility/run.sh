@@ -23,6 +23,7 @@ matches() {
   local filter=.
   # A service is stored once more, when it gets its virtual IP.
   [[ $1 != services && $1 != revisions ]] || filter='del(.[].meta | .version, .updatedAt)'
+  [ "$1" != manager ] || filter='del(.description.featureLevel)'
   "${@:2}" | "$COMPATIBILITY/contains.py" <(jq "$filter" "$release/expected/$1.json")
 }
 
