@@ -8,8 +8,9 @@ import WarrenProto
 extension WarrenClient {
   /// With a progress bar.
   /// - Parameter node: empty lets the manager choose.
-  func moveVolume(_ name: String, to node: String, _ options: CallOptions) async throws -> Warren_V1_MoveVolumeProgress
-  {
+  func moveVolume(
+    _ name: String, to node: String, _ options: CallOptions
+  ) async throws -> Warren_V1_MoveVolumeProgress {
     let bar = TransferBar(name)
     defer { bar.finish() }
     let request = Warren_V1_MoveVolumeRequest.with {

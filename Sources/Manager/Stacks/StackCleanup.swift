@@ -55,8 +55,9 @@ struct StackCleanup {
 
   /// Marks as many services for deletion as fit one log entry.
   /// - Returns: false when all were marked already.
-  private func markServices(of operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Bool
-  {
+  private func markServices(
+    of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Bool {
     let all = transaction.view.services(ofStack: operation.subject)
     for service in all where !operation.services.contains(service.id) {
       operation.services.append(service.id)

@@ -48,7 +48,7 @@ import Testing
     #expect(cluster.founder == 1_800_000_000_000 && cluster.lastMemberID == cluster.founder && after.node("m1")?.memberID == cluster.founder)
     #expect(after.node("m1")?.keys == ["key of m1"], "its certificate holds")
     #expect(cluster.formerManagers.map(\.node) == ["m2", "m3"] && cluster.formerManagers.map(\.raftAddress) == ["m2:7946", "m3:7946"])
-    #expect(Set(after.tasks.map(\.id)) == ["t0", "t3"], "nobody could say that those of m2 and m3 have stopped")
+    #expect(Set(after.tasks.map(\.id)) == ["t0", "t3"], "those of m2 and m3 are dropped, and so is the pending one")
     #expect(after.tasks(onNode: "m3").isEmpty)
     #expect(after.index > before.index && cluster.meta.version == after.index)
   }

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # A stack's history on one host: a failed migration, rollbacks of a job and of the stack, and a secret that is shared.
 machine_power_off
 for library in fleet probes; do
