@@ -153,16 +153,15 @@ measure_scale() {
   stands "scale 2 to 20, all running" "${facts[@]}"
 }
 measure_cli() {
-  local trial began number rates=()
+  local trial began number times=()
   for trial in $(seq "$TRIALS"); do
     began=$(now_ms)
     # shellcheck disable=SC2046 # words of a command
     seq 100 | on h1 xargs -I '{}' $("${peer}_creating" "cli-$trial-{}" 0) >/dev/null
-    rates+=($((100000 / ($(now_ms) - began))))
+    times+=($(($(now_ms) - began)))
     for number in $(seq 100); do "${peer}_delete" "cli-$trial-$number"; done
   done
-  printf '%s\n' "${rates[@]}" | sort -n | awk -v what="$peer: services created by one command after the other" \
-    '{ v[NR] = $1 } END { printf "%s: median %d a second, %d to %d (%d)\n", what, v[int((NR + 1) / 2)], v[1], v[NR], NR }'
+  stands "100 service create commands, one after the other" "${times[@]}"
 }
 measure_loss() {
   local way=$1 what=$2 trial leader survivor facts=()

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# network.sh WARREN [EARLIER]: the cluster network on two machines made of namespaces, each figure beside a reference from the
-# same run. EARLIER is a binary without the cluster network, for the last two figures. Needs root and "dependencies.sh bench".
+# network.sh WARREN: the cluster network on two machines made of namespaces, each figure beside a reference from the
+# same run. Needs root and "dependencies.sh bench".
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")/../test/e2e" && pwd)
-WARREN=$(readlink -f "$1") EARLIER=${2:+$(readlink -f "$2")} TRIALS=${TRIALS:-5}
+WARREN=$(readlink -f "$1") TRIALS=${TRIALS:-5}
 MACHINE=$(mktemp -d /tmp/warren-bench.XXXXXX)
 export E2E WARREN MACHINE
 for library in machine lib fleet probes; do
@@ -80,50 +80,31 @@ backend_change() {
   done | median
 }
 
-first_answer() {
-  local began
-  for _ in $(seq $((2 * TRIALS + 1))); do
-    began=$(now_ms)
-    service first --constraint node.id==h2 --publish 8088:80 --detach >/dev/null
-    on h2 sh -c 'until curl -fso /dev/null -m 0.2 http://127.0.0.1:8088/; do :; done'
-    echo $(($(now_ms) - began))
-    api service delete first >/dev/null 2>&1
-  done | median
+# total FILE KEY PATTERN: the sum of a field of /proc/PID/FILE over h2's processes that match.
+total() {
+  local pid
+  for pid in $(on h2 pgrep -f "$3"); do on h2 cat "/proc/$pid/$1"; done |
+    awk -v key="$2:" '$1 == key { sum += $2 } END { print sum + 0 }'
 }
-# idle_worker: prints the PSS in MiB of h2's daemon with its resolver, the same of wireguard-go, and the bytes written in a minute.
+pss() { echo "$(($(total smaps_rollup Pss "$1") / 1024)) MiB"; }
+written() { total io write_bytes 'warren[^ ]* (worker start|names$)'; }
+# The memory of the daemon itself is measured by cluster.sh.
 idle_worker() {
-  local pids before
-  pids=$(on h2 pgrep -f 'warren[^ ]* (worker start|names$)' | xargs)
-  # shellcheck disable=SC2016 # for the inner shell
-  sum() { on h2 sh -c 'for pid in $2; do cat "/proc/$pid/$0"; done | awk -v key="$1:" "\$1 == key { sum += \$2 } END { print sum + 0 }"' "$@"; }
+  local before
   sleep 15
-  before=$(sum io write_bytes "$pids")
+  before=$(written)
   sleep 60
-  echo "$(($(sum smaps_rollup Pss "$pids") / 1024)) $(($(sum smaps_rollup Pss "$(on h2 pgrep wireguard-go | xargs)") / 1024))" \
-    $(($(sum io write_bytes "$pids") - before))
+  echo "an idle worker wrote $(($(written) - before)) bytes in a minute"
+  echo "PSS of its resolver: $(pss 'warren[^ ]* names$'), of wireguard-go: $(pss '^[^ ]*wireguard-go')"
 }
 # Each host has its own copy of the binary, so that they share no pages.
 program_on() { echo "$MACHINE/$1/warren"; }
-install_binary() { for host in h1 h2; do install -D "$WARREN" "$MACHINE/$host/warren"; done; }
-# basics: sets the figures that an earlier version has, too.
-basics() {
-  install_binary
-  cluster_up
-  service client --constraint node.id==h1 >/dev/null 2>&1
-  service far --constraint node.id==h2 --restart-delay 200ms >/dev/null 2>&1
-  read -r memory tunnel written <<<"$(idle_worker)"
-  answer=$(first_answer)
-}
 
-if [ -n "$EARLIER" ]; then
-  WARREN=$EARLIER basics
-  earlier_memory=$memory earlier_answer=$answer
-  fleet_down
-fi
-basics
-echo "an idle worker wrote $written bytes in a minute; wireguard-go uses $tunnel MiB"
-report "idle worker with its resolver, MiB" "$memory" "${earlier_memory:-$memory}"
-report "service create until the first answer, ms" "$answer" "${earlier_answer:-$answer}"
+for host in h1 h2; do install -D "$WARREN" "$MACHINE/$host/warren"; done
+cluster_up
+service client --constraint node.id==h1 >/dev/null 2>&1
+service far --constraint node.id==h2 --restart-delay 200ms >/dev/null 2>&1
+idle_worker
 
 service near --constraint node.id==h1 >/dev/null 2>&1
 far=$(addresses far) near=$(addresses near) vip=$(virtual_ip near)
