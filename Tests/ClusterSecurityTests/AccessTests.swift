@@ -86,7 +86,9 @@ import Testing
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole"]
-    #expect(Set(RPCPolicy.table.filter { $0.value.has(.forwardedToLeader) }.keys) == needSessions.union(needPeers))
+    let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]
+    let forwarded = Set(RPCPolicy.table.filter { $0.value.has(.forwardedToLeader) }.keys)
+    #expect(forwarded == needSessions.union(needPeers).union(needActivity))
   }
 
   @Test func expiredCertificateOnlyRenews() async throws {
