@@ -21,14 +21,17 @@ is_whole() {
     equal "$(node_of db)" "$(volume data .nodeId)"
 }
 spare_node() { if [ "$(volume data .nodeId)" = h2 ]; then echo h3; else echo h2; fi; }
+has_moved_to() {
+  equal "$(volume data .nodeId) $(api operation list -o json | jq -r '.[0].state')" "$1 OPERATION_STATE_SUCCEEDED"
+}
 
 # interrupt_move VICTIM: kills the command, the manager, the source or the target at a random moment of a move.
 interrupt_move() {
   local source target host mover
   source=$(volume data .nodeId) target=$(spare_node)
-  api volume move data --to "$target" --detach >"$log/move.out" 2>&1 &
+  api volume move data --to "$target" >"$log/move.out" 2>&1 &
   mover=$!
-  eventually 20 grep -q stopping "$log/move.out"
+  eventually 20 grep -q "^data: " "$log/move.out"
   sleep "0.$((RANDOM % 10))$((RANDOM % 10))"
   case $1 in
     command) on h1 pkill -9 -f 'volume move' || true ;;
@@ -37,6 +40,7 @@ interrupt_move() {
   esac
   [ -z "${host:-}" ] || { ends KILL "$host" && starts "$host" start; }
   wait $mover || true
+  check "a move whose $1 is killed finishes" eventually 90 has_moved_to "$target"
   echo "        $1: $(tail -n 1 "$log/move.out" | cut -c 1-120)"
 }
 
@@ -75,7 +79,7 @@ run_durability() {
 
   for victim in command manager source target; do
     interrupt_move $victim
-    check "nor does a move whose $victim is killed" is_whole
+    check "and loses none" is_whole
   done
 
   host=$(spare_node)
