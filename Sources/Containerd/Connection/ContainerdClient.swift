@@ -22,6 +22,7 @@ package final class ContainerdClient: Sendable {
 
   /// containerd's own limit on a message, each way.
   private static let messageLimit = 16 << 20
+  private static let shutdownGrace = Duration.milliseconds(500)
 
   package init(socketPath: String, namespace: String = "warren", logger: Logger) throws {
     self.socketPath = socketPath
@@ -43,12 +44,17 @@ package final class ContainerdClient: Sendable {
 
   /// Keeps the connection until the task is cancelled. Calls wait until this runs.
   package func run() async {
-    // Of their own, and never cancelled, for the reason that `whileConnected` gives. Nothing has to be resolved for a socket.
+    // In a task of their own, for the reason that `whileConnected` gives.
     let connections = Task { try? await grpc.runConnections() }
     await withTaskCancellationHandler {
       await connections.value
     } onCancel: {
       grpc.beginGracefulShutdown()
+      // A graceful shutdown has no deadline, and a node that stops or changes its role waits for this one.
+      Task {
+        try await Task.sleep(for: Self.shutdownGrace)
+        connections.cancel()
+      }
     }
   }
 

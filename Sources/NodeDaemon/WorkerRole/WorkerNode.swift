@@ -98,6 +98,15 @@ struct WorkerNode: Service {
     containers.cleanUp()
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await containerd.run() }
+      group.addTask { try await runAgent() }
+      defer { group.cancelAll() }
+      try await group.next()
+    }
+  }
+
+  /// Closes the connection before containerd is stopped, so that its shutdown does not race with a reconnection.
+  private func runAgent() async throws {
+    try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { await client.run() }
       group.addTask { try await agent.run() }
       defer { group.cancelAll() }

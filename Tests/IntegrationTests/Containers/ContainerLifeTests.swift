@@ -21,6 +21,25 @@ import Testing
     }
   }
 
+  @Test func aClientStopsThoughACallIsStillOpen() async throws {
+    try await TemporaryContainerd.with { box in
+      try await box.start("sleeper", "sleep 1000")
+      let place = box.place
+      let client = try ContainerdClient(
+        socketPath: place.socketPath, namespace: place.namespace, logger: TemporaryContainerd.silence)
+      let connection = Task { await client.run() }
+      let call = Task {
+        try await client.call("wait", timeout: nil) { metadata, options in
+          _ = try await client.tasks.wait(.with { $0.containerID = "sleeper" }, metadata: metadata, options: options)
+        }
+      }
+      for _ in 0..<5 { _ = try await client.version() }
+      connection.cancel()
+      await connection.value
+      await #expect(throws: WarrenError.self) { try await call.value }
+    }
+  }
+
   /// containerd goes on with what a caller who was cancelled had asked for: what is removed at once must be made by then.
   @Test func aCancelledCreationIsOverWhenItReturns() async throws {
     try await TemporaryContainerd.with { box in
