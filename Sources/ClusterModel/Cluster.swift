@@ -21,6 +21,11 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var range: ClusterRange?
   /// From `--cluster-range`: the range to take when the network is turned on.
   package var requestedRange: ClusterRange?
+  /// After a restore or a recovery, until the records of data have been compared with the nodes' disks.
+  package var verifiesData = false
+  /// By lower-case name: when the volumes that were last deleted or released were given up. A directory of that name
+  /// that has not been used since is not taken for the volume's data.
+  package var discardedVolumes: [String: Timestamp] = [:]
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

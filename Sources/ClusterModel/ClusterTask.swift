@@ -43,6 +43,10 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var address: IPv4Address?
   /// Set when it is placed.
   package var volumes: [VolumeBinding] = []
+  /// Set when it is placed: the records of its bind mounts.
+  package var paths: [VolumeBinding] = []
+  /// After a restore its bindings may be outdated. Its node does not start it yet, unless it runs there already.
+  package var awaitsVerification = false
   /// For people: where the data of its slot's earlier tasks is, if it does not have that.
   package var volumeNote = ""
   /// Set when it is placed, if the host name of its spec has placeholders.
@@ -162,7 +166,7 @@ package struct TaskStatus: Hashable, Sendable {
   package var imageDigest = ""
   /// It is out of the published ports because that was asked for.
   package var isStandby = false
-  /// Its volumes exist on its node.
+  /// Its volumes and paths exist on its node.
   package var hasMountedVolumes = false
   /// The paths that have an anonymous volume.
   package var anonymousVolumes: [String] = []

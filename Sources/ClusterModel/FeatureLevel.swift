@@ -14,8 +14,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let volumes = FeatureLevel(rawValue: 3)
   package static let stacks = FeatureLevel(rawValue: 4)
   package static let operations = FeatureLevel(rawValue: 5)
+  package static let dataRecords = FeatureLevel(rawValue: 6)
   /// The level of this version.
-  package static let current = operations
+  package static let current = dataRecords
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -27,6 +28,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .volumes: "volumes and pinned slots"
     case .stacks: "stacks and their options"
     case .operations: "stack history and stored operations"
+    case .dataRecords: "records of paths and the trash"
     default: "the features of level \(rawValue)"
     }
   }

@@ -16,6 +16,18 @@ package struct Finding: Hashable, Sendable {
     case orphaned
     /// A directory could not be deleted from its node.
     case dataLeft
+    /// A mount gets the data that it had.
+    case dataKept
+    /// A mount starts empty, or with what the image or its node has there.
+    case dataNew
+    /// Data stays where it is, and is no longer mounted.
+    case dataLeftBehind
+    /// Data is not where its record says, or is out of reach.
+    case dataMissing
+    /// A service of another file writes to it too.
+    case dataShared
+    /// A node has data that no record named, and one does now.
+    case dataFound
   }
 
   package enum Severity: UInt8, Sendable {
@@ -40,9 +52,15 @@ package struct Finding: Hashable, Sendable {
 
   package var severity: Severity {
     switch kind {
-    case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned: .info
+    case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
+    case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning
     }
+  }
+
+  /// Whether it says what a change means for the data of a mount.
+  package var isAboutData: Bool {
+    [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound].contains(kind)
   }
 
   /// Whether the plan's own transaction makes it true.

@@ -148,8 +148,10 @@ extension ClusterVolume: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumeTable }
   package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
-  package var requiredFeatureLevel: FeatureLevel { .volumes }
-  package var uniqueKeys: [String] { [name.lowercased()] }
+  package var requiredFeatureLevel: FeatureLevel {
+    isPath || origin != nil || disposal != nil ? .dataRecords : .volumes
+  }
+  package var uniqueKeys: [String] { name == path ? ["\(nodeID?.rawValue ?? ""):\(path)"] : [name.lowercased()] }
 }
 
 extension ClusterNetwork: StoreObject {

@@ -129,7 +129,7 @@ extension ManagerAPI {
     let target = try copier.operations(on: node, for: first.name)
     try await context.whileConnected {
       guard let existing else {
-        try await target.importVolume(new.dataID, name: new.name, from: archive)
+        _ = try await target.importVolume(VolumeImport(VolumeCopy(new)), from: archive)
         return try await store.update { transaction in
           var volume = new
           (volume.nodeID, volume.hasData) = (node, true)
@@ -148,7 +148,8 @@ extension ManagerAPI {
         try await switchToCopies(of: volumes, on: node) { volume in
           // Its first task may have started meanwhile.
           try check(volume)
-          try await target.importVolume(volume.transfer?.dataID ?? "", name: volume.name, from: archive)
+          let copy = VolumeCopy(dataID: volume.transfer?.dataID ?? "", name: volume.name)
+          _ = try await target.importVolume(VolumeImport(copy), from: archive)
           return true
         }
       }

@@ -82,6 +82,12 @@ extension ManagerAPI {
     return .init()
   }
 
+  package func undeleteVolume(
+    request: Warren_V1_UndeleteVolumeRequest, context: ServerContext
+  ) async throws -> Warren_V1_UndeleteVolumeResponse {
+    throw WarrenError(.notFound, "the trash has no volume \(request.id.quoted); see: warren volume list --deleted")
+  }
+
   package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws -> Warren_V1_ReleaseVolumeResponse {
     let id = try await once("ReleaseVolume", request.requestID) { transaction in
       let volume = try transaction.view.findVolume(request.id)

@@ -91,6 +91,7 @@ struct RPCPolicy: Sendable {
     "CreateVolume": RPCPolicy(.admins),
     "GetVolumeByName": RPCPolicy(.admins, .forwardedToLeader),
     "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ListVolumes": RPCPolicy(.admins, .forwardedToLeader),
     "ReleaseVolume": RPCPolicy(.admins),
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader),

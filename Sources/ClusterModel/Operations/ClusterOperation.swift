@@ -64,6 +64,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   /// The networks, secrets and configs that a prune deletes.
   package var pruned: [ObjectName] = []
   package var deletesVolumes = false
+  package var skipsTrash = false
 
   /// Directories that are being written. A transaction that is still in flight may switch a volume to one.
   package var copies: [DataLocation] = []

@@ -4,6 +4,8 @@ package struct DataLocation: Hashable, Sendable {
   package var dataID: String
   /// The volume's name, for messages.
   package var volume: String
+  /// What its node keeps of its record, if it goes to the trash.
+  package var trashed: VolumeCopy?
 
   package init(node: NodeID, dataID: String, volume: String) {
     self.node = node

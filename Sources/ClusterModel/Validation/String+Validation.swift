@@ -21,7 +21,7 @@ extension String {
   }
 
   /// One spelling per place: no doubled and no trailing slashes, no `.`.
-  var normalisedPath: String { "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/") }
+  package var normalisedPath: String { "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/") }
 
   /// Why this is no name of a service or a container's host; nil when it is one. Compose allows dots and underscores.
   var whyNotServiceName: String? {

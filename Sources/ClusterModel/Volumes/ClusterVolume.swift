@@ -1,4 +1,5 @@
-/// Data that outlives containers. It is a directory on one node, unless its options name something to mount.
+/// The record of data that outlives containers: a volume, or a path on a node. A volume is a directory on one node,
+/// unless its options name something to mount. See docs/design/data.md.
 package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The slot that an anonymous volume was made for.
   package struct Owner: Hashable, Sendable {
@@ -30,9 +31,41 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     package init(action: String, dataID: String, term: UInt64) { (self.action, self.dataID, self.term) = (action, dataID, term) }
   }
 
+  /// A service that mounts it, or did so last. It is named, not identified, so that the entry outlives the service.
+  package struct User: Hashable, Sendable {
+    package var service: String
+    /// Empty for none.
+    package var stack: String
+    /// 0 for every slot.
+    package var slot: Int
+
+    package init(service: String, stack: String, slot: Int = 0) {
+      self.service = service
+      self.stack = stack
+      self.slot = slot
+    }
+  }
+
+  /// The relative path of a Compose file that it stands for.
+  package struct Origin: Hashable, Sendable {
+    package var project: String
+    /// `./data` or `../media`. Empty if 0.2.0 deployed it, which did not record that.
+    package var path: String
+
+    package init(project: String, path: String) {
+      self.project = project
+      self.path = path
+    }
+  }
+
+  package enum Disposal: UInt8, Sendable {
+    case trash = 1
+    case delete
+  }
+
   package var id: Identifier<ClusterVolume>
   package var meta = Meta()
-  /// Unique without regard to case.
+  /// Unique without regard to case. That of an absolute path is the path, which is unique on its node.
   package var name: String
   package var labels: [String: String] = [:]
   package var driver: String
@@ -47,6 +80,15 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var transfer: Transfer?
   /// Grows whenever a task is placed with it, which makes a concurrent move or deletion start over.
   package var bindings: UInt64 = 0
+  /// Oldest first.
+  package var lastUsers: [User] = []
+  /// When a task was last placed with it.
+  package var usedAt: Timestamp?
+  /// The user's own directory or file on that node, which Warren never deletes. Empty for a volume.
+  package var path = ""
+  package var origin: Origin?
+  /// What becomes of it once no task uses it; nil keeps it.
+  package var disposal: Disposal?
   package var unknown = UnknownFields()
 
   package init(id: Identifier<ClusterVolume>, name: String, driver: String = "local") {

@@ -1,4 +1,4 @@
-/// One volume of a placed task, with all that its node needs to mount it when no manager is in reach.
+/// One volume or path of a placed task, with all that its node needs to mount it when no manager is in reach.
 package struct VolumeBinding: Hashable, Sendable {
   package var target: String
   package var volumeID: VolumeID
@@ -10,16 +10,25 @@ package struct VolumeBinding: Hashable, Sendable {
   /// The task can run on this node only.
   package var pins: Bool
   package var isAnonymous: Bool
+  /// Of a path's record.
+  package var path: String
+  /// By the leader's clock. The node notes it beside the data, which tells the newest copy after a restore.
+  package var boundAt: Timestamp?
+  /// A missing subpath is made, as the directory of a relative path would be.
+  package var createsSubpath: Bool
 
   package init(_ volume: ClusterVolume, at target: String, pins: Bool) {
     (self.target, volumeID, name, dataID, options) = (target, volume.id, volume.name, volume.dataID, volume.options)
     (isNew, self.pins, isAnonymous) = (!volume.hasData, pins, volume.owner != nil)
+    path = volume.path
+    boundAt = volume.usedAt
+    createsSubpath = volume.origin != nil
   }
 }
 
 extension ClusterTask {
   /// Whether its slot's data keeps it on its node, also when that is down or drains.
-  package var isPinned: Bool { slot > 0 && (spec.pinsSlots || volumes.contains(where: \.pins)) }
+  package var isPinned: Bool { slot > 0 && (spec.pinsSlots || (volumes + paths).contains(where: \.pins)) }
 
   /// The anonymous volume for a path that has no binding. The node and the managers derive the same one, so the node
   /// need not wait for them.
@@ -28,6 +37,7 @@ extension ClusterTask {
     let hash = String(target.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }, radix: 36)
     var volume = ClusterVolume(id: VolumeID("\(id)-\(hash)"), name: "\(displayName)-\(id.rawValue.prefix(6))\(hash.suffix(6))")
     (volume.nodeID, volume.owner) = (nodeID, .init(serviceID: serviceID, serviceName: serviceName, slot: slot, target: target))
+    volume.usedAt = meta.createdAt
     return volume
   }
 

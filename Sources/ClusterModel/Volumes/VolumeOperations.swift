@@ -6,22 +6,35 @@ package protocol VolumeOperations: Sendable {
   /// - Parameter exclusive: waits until no container uses it, and fails if it changes all the same.
   func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws
   /// Makes a new directory from a tar archive. It is whole and on the disk when this returns, or it is not there.
-  func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws
+  /// - Returns: remarks about the archive, for people.
+  func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String]
   /// Of names, owners, modes, links and contents. It does not depend on the file system.
   func checksum(ofVolume data: String) async throws -> String
-  /// Waits until no container uses it. Fine when it is not there.
+  /// Waits until no container uses it. Also deletes from the trash, and forgets a path. Fine when it is not there.
   func deleteVolume(_ data: String) async throws
+
+  // These need `FeatureLevel.dataRecords`.
+
+  /// Waits until no container uses the directory, and moves it to the trash. Fine when it is there already.
+  /// - Throws: `notFound` when the node has it neither in use nor in the trash.
+  func trashVolume(_ volume: VolumeCopy) async throws
+  /// Takes a directory out of the trash. Fine when it is out already.
+  /// - Throws: `notFound`.
+  func restoreVolume(_ data: String) async throws
+  func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
+  func surveyData(paths: [String]) async throws -> NodeData
 }
 
 package typealias ArchiveWriter = @Sendable ([UInt8]) async throws -> Void
 /// Writes a whole archive, or throws.
 package typealias ArchiveSource = @Sendable (ArchiveWriter) async throws -> Void
 
-/// A volume's directory on a node.
-package struct VolumeCopy: Hashable, Sendable {
-  package var dataID: String
-  package var name: String
-  package var sizeBytes: Int64?
+/// What a node makes of an archive.
+package struct VolumeImport: Hashable, Sendable {
+  package var volume: VolumeCopy
+  package var stripComponents = 0
+  /// The directory whose owner and mode the top gets, unless the archive has them.
+  package var replaces: String?
 
-  package init(dataID: String, name: String, sizeBytes: Int64? = nil) { (self.dataID, self.name, self.sizeBytes) = (dataID, name, sizeBytes) }
+  package init(_ volume: VolumeCopy) { self.volume = volume }
 }

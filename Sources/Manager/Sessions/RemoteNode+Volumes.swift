@@ -5,6 +5,8 @@ import WarrenAPI
 import WarrenProto
 
 extension RemoteNode {
+  private static let mostNotes = 10
+
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy] {
     let outputs = try await workers.begin(.listVolumes(.with { ($0.dataID, $0.sizes) = (data ?? "", withSizes) }), on: node)
     var copies: [VolumeCopy] = []
@@ -19,9 +21,13 @@ extension RemoteNode {
     }
   }
 
-  func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws {
-    let outputs = try await workers.begin(.importVolume(.with { ($0.dataID, $0.name) = (data, name) }), on: node, input: Self.input(archive))
-    while try await outputs.next() != nil {}
+  func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
+    let outputs = try await workers.begin(.importVolume(request.wire), on: node, input: Self.input(archive))
+    var notes: [String] = []
+    while let output = try await outputs.next() {
+      if case .note(let note) = output, notes.count < Self.mostNotes { notes.append(note.clipped(toBytes: 1024)) }
+    }
+    return notes
   }
 
   func checksum(ofVolume data: String) async throws -> String {
@@ -33,5 +39,36 @@ extension RemoteNode {
   func deleteVolume(_ data: String) async throws {
     let outputs = try await workers.begin(.deleteVolume(.with { $0.dataID = data }), on: node)
     while try await outputs.next() != nil {}
+  }
+
+  func trashVolume(_ volume: VolumeCopy) async throws {
+    let outputs = try await workers.begin(.trashVolume(.with { $0.record = volume.wire }), on: node)
+    while try await outputs.next() != nil {}
+  }
+
+  func restoreVolume(_ data: String) async throws {
+    let outputs = try await workers.begin(.restoreVolume(.with { $0.dataID = data }), on: node)
+    while try await outputs.next() != nil {}
+  }
+
+  func listTrash(withSizes: Bool) async throws -> [VolumeCopy] {
+    let outputs = try await workers.begin(.listTrash(.with { $0.sizes = withSizes }), on: node)
+    var copies: [VolumeCopy] = []
+    while case .volume(let copy)? = try await outputs.next() { copies.append(VolumeCopy(wire: copy)) }
+    return copies
+  }
+
+  func surveyData(paths: [String]) async throws -> NodeData {
+    let outputs = try await workers.begin(.surveyData(.with { $0.paths = paths }), on: node)
+    var data = NodeData()
+    while let output = try await outputs.next() {
+      switch output {
+      case .volume(let copy): data.copies.append(VolumeCopy(wire: copy))
+      case .path(let report) where paths.contains(report.path):
+        data.paths[report.path] = try NodeData.PathState(wire: report.state)
+      default: break
+      }
+    }
+    return data
   }
 }

@@ -49,7 +49,9 @@ package struct VolumeCopier: Sendable {
     if found == nil, !volume.hasData { return false }
     let total = found?.sizeBytes ?? 0
     let sent = NIOLockedValueBox<Int64>(0)
-    try await target.importVolume(new, name: volume.name) { write in
+    var record = VolumeCopy(volume)
+    record.dataID = new
+    _ = try await target.importVolume(VolumeImport(record)) { write in
       try await source.exportVolume(volume.dataID, exclusive: true) { chunk in
         try await write(chunk)
         let done = sent.withLockedValue { sent in

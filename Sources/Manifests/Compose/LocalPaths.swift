@@ -158,17 +158,11 @@ package struct LocalPaths {
     return ((shared == base.count ? ["."] : base.dropFirst(shared).map { _ in ".." }) + own.dropFirst(shared)).joined(separator: "/")
   }
 
-  /// `shop_nginx.conf-1a2b3c4d`: the same in every checkout. The hash is FNV-1a.
   private func name(of path: String, _ use: Use) -> String {
-    let relative = relative(path, use)
-    let hash = relative.utf8.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
-    let base = relative.lastComponent.replacing(/^\.+|[^A-Za-z0-9._-]/, with: "").prefix(40)
-    let project = set.services[use.service].project?.name ?? ""
-    return "\(project.isEmpty ? "path" : project)_\(base.isEmpty ? "dir" : base)-\(String(UInt64(hash) | 1 << 32, radix: 16).dropFirst())"
+    ClusterVolume.Origin(project: set.services[use.service].project?.name ?? "", path: relative(path, use)).name
   }
 }
 
 extension String {
-  fileprivate func isWithin(_ directory: String) -> Bool { self == directory || hasPrefix(directory + "/") }
   fileprivate var lastComponent: String { split(separator: "/").last.map(String.init) ?? "" }
 }

@@ -22,6 +22,8 @@ extension Cluster {
     }
     if !wire.range.isEmpty { range = try ClusterRange(wire.range) }
     if !wire.requestedRange.isEmpty { requestedRange = try ClusterRange(wire.requestedRange) }
+    verifiesData = wire.verifiesData
+    discardedVolumes = wire.discardedVolumes.mapValues(Timestamp.init(wire:))
     unknown = UnknownFields(of: wire)
   }
 
@@ -45,6 +47,8 @@ extension Cluster {
     message.featureLevel = featureLevel.rawValue
     message.range = range?.description ?? ""
     message.requestedRange = requestedRange?.description ?? ""
+    message.verifiesData = verifiesData
+    message.discardedVolumes = discardedVolumes.mapValues(\.wire)
     message.restore(unknown)
     return message
   }

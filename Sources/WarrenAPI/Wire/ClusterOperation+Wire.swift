@@ -20,6 +20,7 @@ extension ClusterOperation {
     services = wire.serviceIds.map { ServiceID($0) }
     pruned = try wire.pruned.map(ObjectName.init(wire:))
     deletesVolumes = wire.deletesVolumes
+    skipsTrash = wire.skipsTrash
     copies = wire.copies.map(DataLocation.init(wire:))
     garbage = wire.garbage.map(DataLocation.init(wire:))
     unknown = UnknownFields(of: wire)
@@ -44,6 +45,7 @@ extension ClusterOperation {
       $0.serviceIds = services.map(\.rawValue)
       $0.pruned = pruned.map(\.wire)
       $0.deletesVolumes = deletesVolumes
+      $0.skipsTrash = skipsTrash
       $0.copies = copies.map(\.wire)
       $0.garbage = garbage.map(\.wire)
       $0.restore(unknown)
@@ -54,6 +56,7 @@ extension ClusterOperation {
 extension DataLocation {
   fileprivate init(wire: Warren_V1_DataLocation) {
     self.init(node: NodeID(wire.nodeID), dataID: wire.dataID, volume: wire.volume)
+    if wire.hasTrashed { trashed = VolumeCopy(wire: wire.trashed) }
   }
 
   fileprivate var wire: Warren_V1_DataLocation {
@@ -61,6 +64,7 @@ extension DataLocation {
       $0.nodeID = node.rawValue
       $0.dataID = dataID
       $0.volume = volume
+      if let trashed { $0.trashed = trashed.wire }
     }
   }
 }

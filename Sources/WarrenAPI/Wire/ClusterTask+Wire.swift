@@ -21,6 +21,8 @@ extension ClusterTask {
     address = IPv4Address(wire.address)
     (volumes, volumeNote) = (wire.volumes.map(VolumeBinding.init(wire:)), wire.volumeNote)
     (expandedHostname, lingers) = (wire.hostname, wire.lingers)
+    paths = wire.paths.map(VolumeBinding.init(wire:))
+    awaitsVerification = wire.awaitsVerification
     unknown = UnknownFields(of: wire)
   }
 
@@ -47,6 +49,8 @@ extension ClusterTask {
     message.address = address?.description ?? ""
     (message.volumes, message.volumeNote) = (volumes.map(\.wire), volumeNote)
     (message.hostname, message.lingers) = (expandedHostname, lingers)
+    message.paths = paths.map(\.wire)
+    message.awaitsVerification = awaitsVerification
     message.restore(unknown)
     return message
   }

@@ -6,13 +6,15 @@ extension ClusterVolume {
     self.init(id: Identifier(wire.id), name: wire.name, driver: wire.driver)
     (meta, labels, options) = (Meta(wire: wire.meta), wire.labels, VolumeOptions(wire.options))
     (nodeID, dataID, hasData, bindings) = (wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), wire.dataID, wire.hasData_p, wire.bindings)
-    if wire.hasOwner {
-      let stored = wire.owner
-      owner = Owner(serviceID: ServiceID(stored.serviceID), serviceName: stored.serviceName, slot: Int(stored.slot), target: stored.target)
-      owner?.isSuperseded = stored.superseded
-      owner?.isRenewed = stored.renewed
-    }
+    if wire.hasOwner { owner = Owner(wire: wire.owner) }
     if wire.hasTransfer { transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term) }
+    lastUsers = wire.lastUsers.map { User(service: $0.serviceName, stack: $0.stack, slot: Int($0.slot)) }
+    if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
+    path = wire.path
+    if wire.hasOrigin { origin = Origin(wire: wire.origin) }
+    if wire.disposal != .unspecified {
+      disposal = try Disposal(wire: wire.disposal, default: nil, field: "Volume.disposal")
+    }
     unknown = UnknownFields(of: wire)
   }
 
@@ -21,15 +23,52 @@ extension ClusterVolume {
     (message.id, message.meta, message.name, message.labels) = (id.rawValue, meta.wire, name, labels)
     (message.driver, message.options, message.nodeID) = (driver, options.values, nodeID?.rawValue ?? "")
     (message.dataID, message.hasData_p, message.bindings) = (dataID, hasData, bindings)
-    if let owner {
-      message.owner = .with {
-        ($0.serviceID, $0.serviceName, $0.slot) = (owner.serviceID.rawValue, owner.serviceName, UInt32(clamping: owner.slot))
-        ($0.target, $0.superseded, $0.renewed) = (owner.target, owner.isSuperseded, owner.isRenewed)
+    if let owner { message.owner = owner.wire }
+    if let transfer { message.transfer = .with { ($0.action, $0.dataID, $0.term) = (transfer.action, transfer.dataID, transfer.term) } }
+    message.lastUsers = lastUsers.map { user in
+      .with {
+        $0.serviceName = user.service
+        $0.stack = user.stack
+        $0.slot = UInt32(clamping: user.slot)
       }
     }
-    if let transfer { message.transfer = .with { ($0.action, $0.dataID, $0.term) = (transfer.action, transfer.dataID, transfer.term) } }
+    if let usedAt { message.usedAt = usedAt.wire }
+    message.path = path
+    if let origin { message.origin = origin.wire }
+    if let disposal { message.disposal = Warren_V1_Disposal(disposal) }
     message.restore(unknown)
     return message
+  }
+}
+
+extension ClusterVolume.Owner {
+  fileprivate init(wire: Warren_V1_VolumeOwner) {
+    self.init(
+      serviceID: ServiceID(wire.serviceID), serviceName: wire.serviceName, slot: Int(wire.slot), target: wire.target)
+    isSuperseded = wire.superseded
+    isRenewed = wire.renewed
+  }
+
+  fileprivate var wire: Warren_V1_VolumeOwner {
+    .with {
+      $0.serviceID = serviceID.rawValue
+      $0.serviceName = serviceName
+      $0.slot = UInt32(clamping: slot)
+      $0.target = target
+      $0.superseded = isSuperseded
+      $0.renewed = isRenewed
+    }
+  }
+}
+
+extension ClusterVolume.Origin {
+  package init(wire: Warren_V1_VolumeOrigin) { self.init(project: wire.project, path: wire.path) }
+
+  package var wire: Warren_V1_VolumeOrigin {
+    .with {
+      $0.project = project
+      $0.path = path
+    }
   }
 }
 
@@ -37,23 +76,73 @@ extension VolumeBinding {
   init(wire: Warren_V1_VolumeBinding) {
     self.init(ClusterVolume(id: VolumeID(wire.volumeID), name: wire.name), at: wire.target, pins: wire.pins)
     (dataID, options, isNew, isAnonymous) = (wire.dataID, VolumeOptions(wire.options), wire.new, wire.anonymous)
+    path = wire.path
+    if wire.hasBoundAt { boundAt = Timestamp(wire: wire.boundAt) }
+    createsSubpath = wire.createsSubpath
   }
 
   var wire: Warren_V1_VolumeBinding {
     .with {
       ($0.target, $0.volumeID, $0.name, $0.dataID) = (target, volumeID.rawValue, name, dataID)
       ($0.options, $0.new, $0.pins, $0.anonymous) = (options.values, isNew, pins, isAnonymous)
+      $0.path = path
+      if let boundAt { $0.boundAt = boundAt.wire }
+      $0.createsSubpath = createsSubpath
     }
   }
 }
 
 extension VolumeCopy {
-  package init(wire: Warren_V1_Volume) { self.init(dataID: wire.dataID, name: wire.name, sizeBytes: wire.hasSizeBytes ? wire.sizeBytes : nil) }
+  package init(wire: Warren_V1_Volume) {
+    self.init(dataID: wire.dataID, name: wire.name, sizeBytes: wire.hasSizeBytes ? wire.sizeBytes : nil)
+    isEmpty = wire.empty
+    path = wire.path
+    labels = wire.labels
+    if wire.hasOwner { owner = ClusterVolume.Owner(wire: wire.owner) }
+    if wire.hasOrigin { origin = ClusterVolume.Origin(wire: wire.origin) }
+    if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
+    if wire.hasDeletedAt { deletedAt = Timestamp(wire: wire.deletedAt) }
+  }
 
   package var wire: Warren_V1_Volume {
     .with {
-      ($0.dataID, $0.name) = (dataID, name)
+      $0.dataID = dataID
+      $0.name = name
       if let sizeBytes { $0.sizeBytes = sizeBytes }
+      $0.empty = isEmpty
+      $0.path = path
+      $0.labels = labels
+      if let owner { $0.owner = owner.wire }
+      if let origin { $0.origin = origin.wire }
+      if let usedAt { $0.usedAt = usedAt.wire }
+      if let deletedAt { $0.deletedAt = deletedAt.wire }
+    }
+  }
+}
+
+extension NodeData.PathState {
+  package init(wire: Warren_V1_PathState) throws(WarrenError) {
+    try self.init(wire: wire, default: nil, field: "PathReport.state")
+  }
+
+  package var wire: Warren_V1_PathState { Warren_V1_PathState(self) }
+}
+
+extension VolumeImport {
+  package init(wire: Warren_V1_VolumeOperation) {
+    // A manager of 0.2.0 sends no record.
+    self.init(wire.hasRecord ? VolumeCopy(wire: wire.record) : VolumeCopy(dataID: wire.dataID, name: wire.name))
+    stripComponents = Int(wire.stripComponents)
+    replaces = wire.replaces.isEmpty ? nil : wire.replaces
+  }
+
+  package var wire: Warren_V1_VolumeOperation {
+    .with {
+      $0.dataID = volume.dataID
+      $0.name = volume.name
+      $0.record = volume.wire
+      $0.stripComponents = UInt32(clamping: stripComponents)
+      $0.replaces = replaces ?? ""
     }
   }
 }
@@ -61,9 +150,12 @@ extension VolumeCopy {
 extension Warren_V1_Task {
   /// As `ClusterTask.isPinned`.
   package var isPinned: Bool {
-    slot > 0 && (spec.pin || volumes.contains(where: \.pins) || spec.container.mounts.contains { $0.create && !$0.readOnly })
+    let createsPath = spec.container.mounts.contains { $0.create && !$0.readOnly }
+    return slot > 0 && (spec.pin || createsPath || (volumes + paths).contains(where: \.pins))
   }
 
   /// For people: what keeps a pinned task on its node.
-  package var pinnedData: String { volumes.first(where: \.pins).map { "volume \($0.name)" } ?? "its data" }
+  package var pinnedData: String {
+    volumes.first(where: \.pins).map { "volume \($0.name)" } ?? paths.first(where: \.pins)?.path ?? "its data"
+  }
 }

@@ -599,6 +599,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "UndeleteVolume" metadata.
+        package enum UndeleteVolume: Sendable {
+            /// Request type for "UndeleteVolume".
+            package typealias Input = Warren_V1_UndeleteVolumeRequest
+            /// Response type for "UndeleteVolume".
+            package typealias Output = Warren_V1_UndeleteVolumeResponse
+            /// Descriptor for "UndeleteVolume".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "UndeleteVolume",
+                type: .unary
+            )
+        }
         /// Namespace for "ListVolumes" metadata.
         package enum ListVolumes: Sendable {
             /// Request type for "ListVolumes".
@@ -853,6 +866,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             CreateVolume.descriptor,
             GetVolumeByName.descriptor,
             DeleteVolume.descriptor,
+            UndeleteVolume.descriptor,
             ListVolumes.descriptor,
             ReleaseVolume.descriptor,
             AdoptVolume.descriptor,
@@ -1596,6 +1610,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteVolumeResponse>
+
+        /// Handle the "UndeleteVolume" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_UndeleteVolumeRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_UndeleteVolumeResponse` messages.
+        func undeleteVolume(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_UndeleteVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UndeleteVolumeResponse>
 
         /// Handle the "ListVolumes" method.
         ///
@@ -2547,6 +2575,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_DeleteVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteVolumeResponse>
+
+        /// Handle the "UndeleteVolume" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UndeleteVolumeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_UndeleteVolumeResponse` message.
+        func undeleteVolume(
+            request: GRPCCore.ServerRequest<Warren_V1_UndeleteVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse>
 
         /// Handle the "ListVolumes" method.
         ///
@@ -3502,6 +3544,20 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_DeleteVolumeResponse
 
+        /// Handle the "UndeleteVolume" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_UndeleteVolumeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_UndeleteVolumeResponse` to respond with.
+        func undeleteVolume(
+            request: Warren_V1_UndeleteVolumeRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_UndeleteVolumeResponse
+
         /// Handle the "ListVolumes" method.
         ///
         /// - Parameters:
@@ -4237,6 +4293,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.UndeleteVolume.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UndeleteVolumeRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UndeleteVolumeResponse>(),
+            handler: { request, context in
+                try await self.undeleteVolume(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ListVolumes.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListVolumesRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListVolumesResponse>(),
@@ -4885,6 +4952,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteVolumeResponse> {
         let response = try await self.deleteVolume(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func undeleteVolume(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_UndeleteVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UndeleteVolumeResponse> {
+        let response = try await self.undeleteVolume(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -5656,6 +5734,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteVolumeResponse> {
         return GRPCCore.ServerResponse<Warren_V1_DeleteVolumeResponse>(
             message: try await self.deleteVolume(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func undeleteVolume(
+        request: GRPCCore.ServerRequest<Warren_V1_UndeleteVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse>(
+            message: try await self.undeleteVolume(
                 request: request.message,
                 context: context
             ),
@@ -6817,6 +6908,25 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteVolumeResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteVolumeResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "UndeleteVolume" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UndeleteVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_UndeleteVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_UndeleteVolumeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func undeleteVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_UndeleteVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_UndeleteVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_UndeleteVolumeResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UndeleteVolumeResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListVolumes" method.
@@ -8552,6 +8662,36 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "UndeleteVolume" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UndeleteVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_UndeleteVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_UndeleteVolumeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func undeleteVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_UndeleteVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_UndeleteVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_UndeleteVolumeResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UndeleteVolumeResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.UndeleteVolume.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "ListVolumes" method.
         ///
         /// - Parameters:
@@ -10216,6 +10356,31 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteVolumeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteVolumeResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UndeleteVolume" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_UndeleteVolumeRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func undeleteVolume<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_UndeleteVolumeRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UndeleteVolumeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.undeleteVolume(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UndeleteVolumeRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UndeleteVolumeResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -11981,6 +12146,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.deleteVolume(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UndeleteVolume" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func undeleteVolume<Result>(
+        _ message: Warren_V1_UndeleteVolumeRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UndeleteVolumeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_UndeleteVolumeRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.undeleteVolume(
             request: request,
             options: options,
             onResponse: handleResponse

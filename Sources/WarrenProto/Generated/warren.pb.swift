@@ -796,6 +796,46 @@ package nonisolated enum Warren_V1_PeerPath: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+package nonisolated enum Warren_V1_Disposal: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+
+  /// it is kept
+  case unspecified // = 0
+  case trash // = 1
+  case delete // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .trash
+    case 2: self = .delete
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .trash: return 1
+    case .delete: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_Disposal] = [
+    .unspecified,
+    .trash,
+    .delete,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -818,6 +858,22 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// a directory could not be deleted from its node
   case dataLeft // = 11
+
+  /// What a change means for the data of a mount.
+  case dataKept // = 12
+  case dataNew // = 13
+
+  /// it stays where it is, and is no longer mounted
+  case dataLeftBehind // = 14
+
+  /// it is not where its record says, or out of reach
+  case dataMissing // = 15
+
+  /// a service of another file writes to it too
+  case dataShared // = 16
+
+  /// a node has it, and the record now names that
+  case dataFound // = 17
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -838,6 +894,12 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 9: self = .unplaceable
     case 10: self = .orphaned
     case 11: self = .dataLeft
+    case 12: self = .dataKept
+    case 13: self = .dataNew
+    case 14: self = .dataLeftBehind
+    case 15: self = .dataMissing
+    case 16: self = .dataShared
+    case 17: self = .dataFound
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -856,6 +918,12 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .unplaceable: return 9
     case .orphaned: return 10
     case .dataLeft: return 11
+    case .dataKept: return 12
+    case .dataNew: return 13
+    case .dataLeftBehind: return 14
+    case .dataMissing: return 15
+    case .dataShared: return 16
+    case .dataFound: return 17
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -874,6 +942,12 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .unplaceable,
     .orphaned,
     .dataLeft,
+    .dataKept,
+    .dataNew,
+    .dataLeftBehind,
+    .dataMissing,
+    .dataShared,
+    .dataFound,
   ]
 
 }
@@ -1361,6 +1435,18 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   package var requestedRange: String {
     get {_storage._requestedRange}
     set {_uniqueStorage()._requestedRange = newValue}
+  }
+
+  /// After a restore or a recovery, until the records of data have been compared with the nodes' disks.
+  package var verifiesData: Bool {
+    get {_storage._verifiesData}
+    set {_uniqueStorage()._verifiesData = newValue}
+  }
+
+  /// By lower-case name: when the volumes that were last deleted or released were given up.
+  package var discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> {
+    get {_storage._discardedVolumes}
+    set {_uniqueStorage()._discardedVolumes = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3007,6 +3093,18 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._lingers = newValue}
   }
 
+  /// Set when it is placed: the records of its bind mounts. They are apart from volumes, which older workers mount.
+  package var paths: [Warren_V1_VolumeBinding] {
+    get {_storage._paths}
+    set {_uniqueStorage()._paths = newValue}
+  }
+
+  /// Its node does not start it until the records of data are verified, unless it runs there already.
+  package var awaitsVerification: Bool {
+    get {_storage._awaitsVerification}
+    set {_uniqueStorage()._awaitsVerification = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3520,6 +3618,43 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._bindings = newValue}
   }
 
+  package var lastUsers: [Warren_V1_VolumeUser] {
+    get {_storage._lastUsers}
+    set {_uniqueStorage()._lastUsers = newValue}
+  }
+
+  /// when a task was last placed with it
+  package var usedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._usedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._usedAt = newValue}
+  }
+  /// Returns true if `usedAt` has been explicitly set.
+  package var hasUsedAt: Bool {_storage._usedAt != nil}
+  /// Clears the value of `usedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearUsedAt() {_uniqueStorage()._usedAt = nil}
+
+  /// These need feature level 6.
+  package var path: String {
+    get {_storage._path}
+    set {_uniqueStorage()._path = newValue}
+  }
+
+  /// of a relative path in a Compose file
+  package var origin: Warren_V1_VolumeOrigin {
+    get {_storage._origin ?? Warren_V1_VolumeOrigin()}
+    set {_uniqueStorage()._origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {_storage._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
+
+  /// what becomes of it once no task uses it
+  package var disposal: Warren_V1_Disposal {
+    get {_storage._disposal}
+    set {_uniqueStorage()._disposal = newValue}
+  }
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -3547,11 +3682,59 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._missing = newValue}
   }
 
+  /// of a volume in the trash
+  package var deletedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._deletedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._deletedAt = newValue}
+  }
+  /// Returns true if `deletedAt` has been explicitly set.
+  package var hasDeletedAt: Bool {_storage._deletedAt != nil}
+  /// Clears the value of `deletedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearDeletedAt() {_uniqueStorage()._deletedAt = nil}
+
+  /// its directory has no entries
+  package var empty: Bool {
+    get {_storage._empty}
+    set {_uniqueStorage()._empty = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_VolumeUser: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var serviceName: String = String()
+
+  package var stack: String = String()
+
+  /// 0 = every slot
+  package var slot: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_VolumeOrigin: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var project: String = String()
+
+  /// "./data"; empty if 0.2.0 deployed it, which did not record that
+  package var path: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_VolumeOwner: Sendable {
@@ -3620,9 +3803,27 @@ package nonisolated struct Warren_V1_VolumeBinding: Sendable {
 
   package var anonymous: Bool = false
 
+  /// of a path's record
+  package var path: String = String()
+
+  /// by the leader's clock; the node notes it beside the data
+  package var boundAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_boundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_boundAt = newValue}
+  }
+  /// Returns true if `boundAt` has been explicitly set.
+  package var hasBoundAt: Bool {self._boundAt != nil}
+  /// Clears the value of `boundAt`. Subsequent reads from it will return its default value.
+  package mutating func clearBoundAt() {self._boundAt = nil}
+
+  /// the volume stands for a relative path
+  package var createsSubpath: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _boundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The objects that one Compose project has deployed.
@@ -3912,6 +4113,11 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
     set {_uniqueStorage()._deletesVolumes = newValue}
   }
 
+  package var skipsTrash: Bool {
+    get {_storage._skipsTrash}
+    set {_uniqueStorage()._skipsTrash = newValue}
+  }
+
   /// being written
   package var copies: [Warren_V1_DataLocation] {
     get {_storage._copies}
@@ -3959,9 +4165,21 @@ package nonisolated struct Warren_V1_DataLocation: Sendable {
 
   package var volume: String = String()
 
+  /// its last record, if it goes to the trash
+  package var trashed: Warren_V1_Volume {
+    get {_trashed ?? Warren_V1_Volume()}
+    set {_trashed = newValue}
+  }
+  /// Returns true if `trashed` has been explicitly set.
+  package var hasTrashed: Bool {self._trashed != nil}
+  /// Clears the value of `trashed`. Subsequent reads from it will return its default value.
+  package mutating func clearTrashed() {self._trashed = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _trashed: Warren_V1_Volume? = nil
 }
 
 /// The outcome of a request that carried an id, kept so that a retry is answered and not executed again.
@@ -4476,6 +4694,9 @@ package nonisolated struct Warren_V1_CreateServiceRequest: Sendable {
 
   package var requestID: String = String()
 
+  /// the node on the client's machine, if any; preferred for new paths
+  package var localNodeID: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4496,6 +4717,9 @@ package nonisolated struct Warren_V1_CreateServiceResponse: Sendable {
   package var hasService: Bool {self._service != nil}
   /// Clears the value of `service`. Subsequent reads from it will return its default value.
   package mutating func clearService() {self._service = nil}
+
+  /// about its data; absent in the answer to a repeated request
+  package var findings: [Warren_V1_Finding] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4544,6 +4768,12 @@ package nonisolated struct Warren_V1_UpdateServiceRequest: Sendable {
 
   /// Slots that are pinned to a node which is down, draining or removed start elsewhere.
   package var releasePins: Bool = false
+
+  /// With renew_anonymous_volumes: the old ones do not go to the trash.
+  package var now: Bool = false
+
+  /// as in CreateServiceRequest
+  package var localNodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4628,6 +4858,9 @@ package nonisolated struct Warren_V1_ChangeRolloutResponse: Sendable {
   /// Clears the value of `service`. Subsequent reads from it will return its default value.
   package mutating func clearService() {self._service = nil}
 
+  /// as in CreateServiceResponse
+  package var findings: [Warren_V1_Finding] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4650,6 +4883,9 @@ package nonisolated struct Warren_V1_UpdateServiceResponse: Sendable {
   package mutating func clearService() {self._service = nil}
 
   package var previousReplicas: UInt32 = 0
+
+  /// as in CreateServiceResponse
+  package var findings: [Warren_V1_Finding] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4692,6 +4928,13 @@ package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
   /// Services that the file has, but whose profiles are not selected. They are not reported as orphaned.
   package var inactiveServices: [String] = []
 
+  /// as in CreateServiceRequest
+  package var localNodeID: String = String()
+
+  /// Those of volumes whose name the file spells out. Any other name was derived from the stack's, and must not be that
+  /// of another stack's volume.
+  package var explicitVolumeNames: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4731,11 +4974,77 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// in its file, for findings
   package var position: String = String()
 
+  /// needs feature level 6
+  package var relativeMounts: [Warren_V1_RelativeMount] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _spec: Warren_V1_ServiceSpec? = nil
+}
+
+/// A bind mount of the spec whose source is a path on the client's machine. The managers decide what it becomes.
+package nonisolated struct Warren_V1_RelativeMount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var target: String = String()
+
+  package var origin: Warren_V1_VolumeOrigin {
+    get {_origin ?? Warren_V1_VolumeOrigin()}
+    set {_origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {self._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {self._origin = nil}
+
+  /// on the client's machine it is a file
+  package var file: Bool = false
+
+  /// there it is a file, or a directory with entries
+  package var hasContent_p: Bool = false
+
+  /// if its record names a directory on a node, this machine's takes that one's place
+  package var useLocal: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _origin: Warren_V1_VolumeOrigin? = nil
+}
+
+/// What a relative mount has become.
+package nonisolated struct Warren_V1_ResolvedPath: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var serviceName: String = String()
+
+  package var target: String = String()
+
+  /// its record; if that has no path, the client sends its files to it
+  package var volume: Warren_V1_Volume {
+    get {_volume ?? Warren_V1_Volume()}
+    set {_volume = newValue}
+  }
+  /// Returns true if `volume` has been explicitly set.
+  package var hasVolume: Bool {self._volume != nil}
+  /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+  package mutating func clearVolume() {self._volume = nil}
+
+  /// where in the record's directory it is; empty for all of it
+  package var subpath: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
 package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
@@ -4754,6 +5063,8 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
 
   /// that the services would use, on the nodes that they would be on
   package var volumes: [Warren_V1_Volume] = []
+
+  package var resolvedPaths: [Warren_V1_ResolvedPath] = []
 
   /// absent in the answer to a repeated request
   package var findings: [Warren_V1_Finding] = []
@@ -4866,6 +5177,9 @@ package nonisolated struct Warren_V1_DeleteStacksRequest: Sendable {
   package var volumes: Bool = false
 
   package var requestID: String = String()
+
+  /// the data does not go to the trash
+  package var now: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6347,9 +6661,21 @@ package nonisolated struct Warren_V1_CreateVolumeRequest: Sendable {
   /// empty = where its first task is placed
   package var nodeID: String = String()
 
+  /// for the first copy of a relative path
+  package var origin: Warren_V1_VolumeOrigin {
+    get {_origin ?? Warren_V1_VolumeOrigin()}
+    set {_origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {self._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {self._origin = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _origin: Warren_V1_VolumeOrigin? = nil
 }
 
 package nonisolated struct Warren_V1_CreateVolumeResponse: Sendable {
@@ -6419,6 +6745,9 @@ package nonisolated struct Warren_V1_DeleteVolumeRequest: Sendable {
   /// Also when its node cannot be reached. Its data then stays on that disk.
   package var force: Bool = false
 
+  /// Its data does not go to the trash. The id may then also be that of a volume in the trash.
+  package var now: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -6429,9 +6758,60 @@ package nonisolated struct Warren_V1_DeleteVolumeResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// of its data in the trash, if that is where it went
+  package var trashID: String = String()
+
+  /// about data that stays on a disk
+  package var notes: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+package nonisolated struct Warren_V1_UndeleteVolumeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// id in the trash, or a name: the volume that was deleted last under it
+  package var id: String = String()
+
+  /// empty = the name that it had
+  package var name: String = String()
+
+  /// the data of a volume with that name, which goes to the trash
+  package var replace: Bool = false
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_UndeleteVolumeResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var volume: Warren_V1_Volume {
+    get {_volume ?? Warren_V1_Volume()}
+    set {_volume = newValue}
+  }
+  /// Returns true if `volume` has been explicitly set.
+  package var hasVolume: Bool {self._volume != nil}
+  /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+  package mutating func clearVolume() {self._volume = nil}
+
+  /// about the data that it replaced
+  package var notes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
 package nonisolated struct Warren_V1_ReleaseVolumeRequest: Sendable {
@@ -6462,6 +6842,8 @@ package nonisolated struct Warren_V1_ReleaseVolumeResponse: Sendable {
   package var hasVolume: Bool {self._volume != nil}
   /// Clears the value of `volume`. Subsequent reads from it will return its default value.
   package mutating func clearVolume() {self._volume = nil}
+
+  package var findings: [Warren_V1_Finding] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6618,6 +7000,12 @@ package nonisolated struct Warren_V1_ImportVolumeRequest: Sendable {
   /// the data that it has
   package var replace: Bool = false
 
+  /// that data does not go to the trash
+  package var now: Bool = false
+
+  /// as for tar
+  package var stripComponents: UInt32 = 0
+
   /// Of a tar archive, plain, gzip or zstd.
   package var chunk: Data = Data()
 
@@ -6642,6 +7030,9 @@ package nonisolated struct Warren_V1_ImportVolumeResponse: Sendable {
   package var hasVolume: Bool {self._volume != nil}
   /// Clears the value of `volume`. Subsequent reads from it will return its default value.
   package mutating func clearVolume() {self._volume = nil}
+
+  /// about the archive, and the data that it replaced
+  package var notes: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6669,6 +7060,12 @@ package nonisolated struct Warren_V1_ListVolumesRequest: Sendable {
 
   /// implies ask_nodes
   package var sizes: Bool = false
+
+  /// also the records of paths on nodes
+  package var paths: Bool = false
+
+  /// only what is in the nodes' trash
+  package var deleted: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7329,8 +7726,12 @@ nonisolated extension Warren_V1_PeerPath: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PEER_PATH_UNSPECIFIED\0\u{1}PEER_PATH_DIRECT\0\u{1}PEER_PATH_RELAYED\0\u{1}PEER_PATH_UNREACHABLE\0\u{1}PEER_PATH_IDLE\0")
 }
 
+nonisolated extension Warren_V1_Disposal: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISPOSAL_UNSPECIFIED\0\u{1}DISPOSAL_TRASH\0\u{1}DISPOSAL_DELETE\0")
+}
+
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0")
 }
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
@@ -7407,7 +7808,7 @@ nonisolated extension Warren_V1_Meta: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -7423,6 +7824,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _featureLevel: UInt32 = 0
     var _range: String = String()
     var _requestedRange: String = String()
+    var _verifiesData: Bool = false
+    var _discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7446,6 +7849,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _featureLevel = source._featureLevel
       _range = source._range
       _requestedRange = source._requestedRange
+      _verifiesData = source._verifiesData
+      _discardedVolumes = source._discardedVolumes
     }
   }
 
@@ -7477,6 +7882,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 11: try { try decoder.decodeSingularUInt32Field(value: &_storage._featureLevel) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._range) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._requestedRange) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._verifiesData) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &_storage._discardedVolumes) }()
         default: break
         }
       }
@@ -7528,6 +7935,12 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._requestedRange.isEmpty {
         try visitor.visitSingularStringField(value: _storage._requestedRange, fieldNumber: 13)
       }
+      if _storage._verifiesData != false {
+        try visitor.visitSingularBoolField(value: _storage._verifiesData, fieldNumber: 14)
+      }
+      if !_storage._discardedVolumes.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: _storage._discardedVolumes, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7550,6 +7963,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._featureLevel != rhs_storage._featureLevel {return false}
         if _storage._range != rhs_storage._range {return false}
         if _storage._requestedRange != rhs_storage._requestedRange {return false}
+        if _storage._verifiesData != rhs_storage._verifiesData {return false}
+        if _storage._discardedVolumes != rhs_storage._discardedVolumes {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9987,7 +10402,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -10013,6 +10428,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _volumeNote: String = String()
     var _hostname: String = String()
     var _lingers: Bool = false
+    var _paths: [Warren_V1_VolumeBinding] = []
+    var _awaitsVerification: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10046,6 +10463,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _volumeNote = source._volumeNote
       _hostname = source._hostname
       _lingers = source._lingers
+      _paths = source._paths
+      _awaitsVerification = source._awaitsVerification
     }
   }
 
@@ -10087,6 +10506,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._volumeNote) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._hostname) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._lingers) }()
+        case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._paths) }()
+        case 25: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsVerification) }()
         default: break
         }
       }
@@ -10168,6 +10589,12 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._lingers != false {
         try visitor.visitSingularBoolField(value: _storage._lingers, fieldNumber: 23)
       }
+      if !_storage._paths.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._paths, fieldNumber: 24)
+      }
+      if _storage._awaitsVerification != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsVerification, fieldNumber: 25)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10200,6 +10627,8 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._volumeNote != rhs_storage._volumeNote {return false}
         if _storage._hostname != rhs_storage._hostname {return false}
         if _storage._lingers != rhs_storage._lingers {return false}
+        if _storage._paths != rhs_storage._paths {return false}
+        if _storage._awaitsVerification != rhs_storage._awaitsVerification {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10880,7 +11309,7 @@ nonisolated extension Warren_V1_Peer: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -10895,10 +11324,17 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _owner: Warren_V1_VolumeOwner? = nil
     var _transfer: Warren_V1_VolumeTransfer? = nil
     var _bindings: UInt64 = 0
+    var _lastUsers: [Warren_V1_VolumeUser] = []
+    var _usedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _path: String = String()
+    var _origin: Warren_V1_VolumeOrigin? = nil
+    var _disposal: Warren_V1_Disposal = .unspecified
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
     var _missing: Bool = false
+    var _deletedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _empty: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10921,10 +11357,17 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _owner = source._owner
       _transfer = source._transfer
       _bindings = source._bindings
+      _lastUsers = source._lastUsers
+      _usedAt = source._usedAt
+      _path = source._path
+      _origin = source._origin
+      _disposal = source._disposal
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
       _missing = source._missing
+      _deletedAt = source._deletedAt
+      _empty = source._empty
     }
   }
 
@@ -10959,6 +11402,13 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._unknown) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._missing) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._lastUsers) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._usedAt) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._path) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 21: try { try decoder.decodeSingularEnumField(value: &_storage._disposal) }()
+        case 22: try { try decoder.decodeSingularMessageField(value: &_storage._deletedAt) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._empty) }()
         default: break
         }
       }
@@ -11019,6 +11469,27 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._missing != false {
         try visitor.visitSingularBoolField(value: _storage._missing, fieldNumber: 16)
       }
+      if !_storage._lastUsers.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._lastUsers, fieldNumber: 17)
+      }
+      try { if let v = _storage._usedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
+      if !_storage._path.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._path, fieldNumber: 19)
+      }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
+      if _storage._disposal != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._disposal, fieldNumber: 21)
+      }
+      try { if let v = _storage._deletedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      } }()
+      if _storage._empty != false {
+        try visitor.visitSingularBoolField(value: _storage._empty, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11040,14 +11511,96 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._owner != rhs_storage._owner {return false}
         if _storage._transfer != rhs_storage._transfer {return false}
         if _storage._bindings != rhs_storage._bindings {return false}
+        if _storage._lastUsers != rhs_storage._lastUsers {return false}
+        if _storage._usedAt != rhs_storage._usedAt {return false}
+        if _storage._path != rhs_storage._path {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._disposal != rhs_storage._disposal {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}
         if _storage._missing != rhs_storage._missing {return false}
+        if _storage._deletedAt != rhs_storage._deletedAt {return false}
+        if _storage._empty != rhs_storage._empty {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_VolumeUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".VolumeUser"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_name\0\u{1}stack\0\u{1}slot\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.serviceName) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.serviceName.isEmpty {
+      try visitor.visitSingularStringField(value: self.serviceName, fieldNumber: 1)
+    }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 2)
+    }
+    if self.slot != 0 {
+      try visitor.visitSingularUInt32Field(value: self.slot, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_VolumeUser, rhs: Warren_V1_VolumeUser) -> Bool {
+    if lhs.serviceName != rhs.serviceName {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.slot != rhs.slot {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_VolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".VolumeOrigin"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}project\0\u{1}path\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.project) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.project.isEmpty {
+      try visitor.visitSingularStringField(value: self.project, fieldNumber: 1)
+    }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_VolumeOrigin, rhs: Warren_V1_VolumeOrigin) -> Bool {
+    if lhs.project != rhs.project {return false}
+    if lhs.path != rhs.path {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11150,7 +11703,7 @@ nonisolated extension Warren_V1_VolumeTransfer: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeBinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11166,12 +11719,19 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularBoolField(value: &self.new) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.pins) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.anonymous) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._boundAt) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.createsSubpath) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.target.isEmpty {
       try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
     }
@@ -11196,6 +11756,15 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
     if self.anonymous != false {
       try visitor.visitSingularBoolField(value: self.anonymous, fieldNumber: 8)
     }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 9)
+    }
+    try { if let v = self._boundAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
+    if self.createsSubpath != false {
+      try visitor.visitSingularBoolField(value: self.createsSubpath, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11208,6 +11777,9 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
     if lhs.new != rhs.new {return false}
     if lhs.pins != rhs.pins {return false}
     if lhs.anonymous != rhs.anonymous {return false}
+    if lhs.path != rhs.path {return false}
+    if lhs._boundAt != rhs._boundAt {return false}
+    if lhs.createsSubpath != rhs.createsSubpath {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11537,7 +12109,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -11557,6 +12129,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _serviceIds: [String] = []
     var _pruned: [Warren_V1_ObjectName] = []
     var _deletesVolumes: Bool = false
+    var _skipsTrash: Bool = false
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -11589,6 +12162,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _serviceIds = source._serviceIds
       _pruned = source._pruned
       _deletesVolumes = source._deletesVolumes
+      _skipsTrash = source._skipsTrash
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -11634,6 +12208,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularStringField(value: &_storage._progress) }()
         case 21: try { try decoder.decodeSingularInt64Field(value: &_storage._doneBytes) }()
         case 22: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._skipsTrash) }()
         default: break
         }
       }
@@ -11712,6 +12287,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._totalBytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._totalBytes, fieldNumber: 22)
       }
+      if _storage._skipsTrash != false {
+        try visitor.visitSingularBoolField(value: _storage._skipsTrash, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11738,6 +12316,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._serviceIds != rhs_storage._serviceIds {return false}
         if _storage._pruned != rhs_storage._pruned {return false}
         if _storage._deletesVolumes != rhs_storage._deletesVolumes {return false}
+        if _storage._skipsTrash != rhs_storage._skipsTrash {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}
@@ -11754,7 +12333,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_DataLocation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataLocation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}data_id\0\u{1}volume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}data_id\0\u{1}volume\0\u{1}trashed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11765,12 +12344,17 @@ nonisolated extension Warren_V1_DataLocation: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.volume) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._trashed) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
     }
@@ -11780,6 +12364,9 @@ nonisolated extension Warren_V1_DataLocation: SwiftProtobuf.Message, SwiftProtob
     if !self.volume.isEmpty {
       try visitor.visitSingularStringField(value: self.volume, fieldNumber: 3)
     }
+    try { if let v = self._trashed {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11787,6 +12374,7 @@ nonisolated extension Warren_V1_DataLocation: SwiftProtobuf.Message, SwiftProtob
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.dataID != rhs.dataID {return false}
     if lhs.volume != rhs.volume {return false}
+    if lhs._trashed != rhs._trashed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12734,7 +13322,7 @@ nonisolated extension Warren_V1_ChangeNodeRoleResponse: SwiftProtobuf.Message, S
 
 nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateServiceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}request_id\0\u{3}local_node_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12744,6 +13332,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
       default: break
       }
     }
@@ -12760,12 +13349,16 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
     }
+    if !self.localNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_CreateServiceRequest, rhs: Warren_V1_CreateServiceRequest) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.localNodeID != rhs.localNodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12773,7 +13366,7 @@ nonisolated extension Warren_V1_CreateServiceRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_CreateServiceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateServiceResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}findings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12782,6 +13375,7 @@ nonisolated extension Warren_V1_CreateServiceResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._service) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       default: break
       }
     }
@@ -12795,11 +13389,15 @@ nonisolated extension Warren_V1_CreateServiceResponse: SwiftProtobuf.Message, Sw
     try { if let v = self._service {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_CreateServiceResponse, rhs: Warren_V1_CreateServiceResponse) -> Bool {
     if lhs._service != rhs._service {return false}
+    if lhs.findings != rhs.findings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12807,7 +13405,7 @@ nonisolated extension Warren_V1_CreateServiceResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_UpdateServiceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateServiceRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}version\0\u{1}spec\0\u{1}replicas\0\u{3}request_id\0\u{1}force\0\u{3}renew_anonymous_volumes\0\u{3}release_pins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}version\0\u{1}spec\0\u{1}replicas\0\u{3}request_id\0\u{1}force\0\u{3}renew_anonymous_volumes\0\u{3}release_pins\0\u{1}now\0\u{3}local_node_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12823,6 +13421,8 @@ nonisolated extension Warren_V1_UpdateServiceRequest: SwiftProtobuf.Message, Swi
       case 6: try { try decoder.decodeSingularBoolField(value: &self.force) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.renewAnonymousVolumes) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.releasePins) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.now) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
       default: break
       }
     }
@@ -12857,6 +13457,12 @@ nonisolated extension Warren_V1_UpdateServiceRequest: SwiftProtobuf.Message, Swi
     if self.releasePins != false {
       try visitor.visitSingularBoolField(value: self.releasePins, fieldNumber: 8)
     }
+    if self.now != false {
+      try visitor.visitSingularBoolField(value: self.now, fieldNumber: 9)
+    }
+    if !self.localNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -12869,6 +13475,8 @@ nonisolated extension Warren_V1_UpdateServiceRequest: SwiftProtobuf.Message, Swi
     if lhs.force != rhs.force {return false}
     if lhs.renewAnonymousVolumes != rhs.renewAnonymousVolumes {return false}
     if lhs.releasePins != rhs.releasePins {return false}
+    if lhs.now != rhs.now {return false}
+    if lhs.localNodeID != rhs.localNodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12966,7 +13574,7 @@ nonisolated extension Warren_V1_ChangeRolloutRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ChangeRolloutResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ChangeRolloutResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{1}findings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12975,6 +13583,7 @@ nonisolated extension Warren_V1_ChangeRolloutResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._service) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       default: break
       }
     }
@@ -12988,11 +13597,15 @@ nonisolated extension Warren_V1_ChangeRolloutResponse: SwiftProtobuf.Message, Sw
     try { if let v = self._service {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ChangeRolloutResponse, rhs: Warren_V1_ChangeRolloutResponse) -> Bool {
     if lhs._service != rhs._service {return false}
+    if lhs.findings != rhs.findings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13000,7 +13613,7 @@ nonisolated extension Warren_V1_ChangeRolloutResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateServiceResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}previous_replicas\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}previous_replicas\0\u{1}findings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13010,6 +13623,7 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._service) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.previousReplicas) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       default: break
       }
     }
@@ -13026,12 +13640,16 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
     if self.previousReplicas != 0 {
       try visitor.visitSingularUInt32Field(value: self.previousReplicas, fieldNumber: 2)
     }
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_UpdateServiceResponse, rhs: Warren_V1_UpdateServiceResponse) -> Bool {
     if lhs._service != rhs._service {return false}
     if lhs.previousReplicas != rhs.previousReplicas {return false}
+    if lhs.findings != rhs.findings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13039,7 +13657,7 @@ nonisolated extension Warren_V1_UpdateServiceResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13057,6 +13675,8 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       case 8: try { try decoder.decodeSingularStringField(value: &self.pruneStack) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.inactiveServices) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.explicitVolumeNames) }()
       default: break
       }
     }
@@ -13093,6 +13713,12 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     if !self.inactiveServices.isEmpty {
       try visitor.visitRepeatedStringField(value: self.inactiveServices, fieldNumber: 10)
     }
+    if !self.localNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 11)
+    }
+    if !self.explicitVolumeNames.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.explicitVolumeNames, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13107,6 +13733,8 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
     if lhs.pruneStack != rhs.pruneStack {return false}
     if lhs.stack != rhs.stack {return false}
     if lhs.inactiveServices != rhs.inactiveServices {return false}
+    if lhs.localNodeID != rhs.localNodeID {return false}
+    if lhs.explicitVolumeNames != rhs.explicitVolumeNames {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13149,7 +13777,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13160,6 +13788,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.relativeMounts) }()
       default: break
       }
     }
@@ -13179,6 +13808,9 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if !self.position.isEmpty {
       try visitor.visitSingularStringField(value: self.position, fieldNumber: 3)
     }
+    if !self.relativeMounts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.relativeMounts, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13186,6 +13818,110 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs._spec != rhs._spec {return false}
     if lhs.version != rhs.version {return false}
     if lhs.position != rhs.position {return false}
+    if lhs.relativeMounts != rhs.relativeMounts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RelativeMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RelativeMount"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}origin\0\u{1}file\0\u{3}has_content\0\u{3}use_local\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.file) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.hasContent_p) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.useLocal) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
+    }
+    try { if let v = self._origin {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.file != false {
+      try visitor.visitSingularBoolField(value: self.file, fieldNumber: 3)
+    }
+    if self.hasContent_p != false {
+      try visitor.visitSingularBoolField(value: self.hasContent_p, fieldNumber: 4)
+    }
+    if self.useLocal != false {
+      try visitor.visitSingularBoolField(value: self.useLocal, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RelativeMount, rhs: Warren_V1_RelativeMount) -> Bool {
+    if lhs.target != rhs.target {return false}
+    if lhs._origin != rhs._origin {return false}
+    if lhs.file != rhs.file {return false}
+    if lhs.hasContent_p != rhs.hasContent_p {return false}
+    if lhs.useLocal != rhs.useLocal {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ResolvedPath: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResolvedPath"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_name\0\u{1}target\0\u{1}volume\0\u{1}subpath\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.serviceName) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.subpath) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.serviceName.isEmpty {
+      try visitor.visitSingularStringField(value: self.serviceName, fieldNumber: 1)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
+    }
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.subpath.isEmpty {
+      try visitor.visitSingularStringField(value: self.subpath, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ResolvedPath, rhs: Warren_V1_ResolvedPath) -> Bool {
+    if lhs.serviceName != rhs.serviceName {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs._volume != rhs._volume {return false}
+    if lhs.subpath != rhs.subpath {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13193,7 +13929,7 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13208,6 +13944,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.operationID) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.resolvedPaths) }()
       default: break
       }
     }
@@ -13235,6 +13972,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if self.previousDeploy != 0 {
       try visitor.visitSingularUInt64Field(value: self.previousDeploy, fieldNumber: 7)
     }
+    if !self.resolvedPaths.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resolvedPaths, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13243,6 +13983,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.changes != rhs.changes {return false}
     if lhs.warnings != rhs.warnings {return false}
     if lhs.volumes != rhs.volumes {return false}
+    if lhs.resolvedPaths != rhs.resolvedPaths {return false}
     if lhs.findings != rhs.findings {return false}
     if lhs.operationID != rhs.operationID {return false}
     if lhs.previousDeploy != rhs.previousDeploy {return false}
@@ -13416,7 +14157,7 @@ nonisolated extension Warren_V1_RollBackStackResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeleteStacksRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}volumes\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}volumes\0\u{3}request_id\0\u{1}now\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13427,6 +14168,7 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.volumes) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.now) }()
       default: break
       }
     }
@@ -13442,6 +14184,9 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
+    if self.now != false {
+      try visitor.visitSingularBoolField(value: self.now, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13449,6 +14194,7 @@ nonisolated extension Warren_V1_DeleteStacksRequest: SwiftProtobuf.Message, Swif
     if lhs.names != rhs.names {return false}
     if lhs.volumes != rhs.volumes {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.now != rhs.now {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16132,7 +16878,7 @@ nonisolated extension Warren_V1_ShareImageResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{3}request_id\0\u{1}options\0\u{3}node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{3}request_id\0\u{1}options\0\u{3}node_id\0\u{1}origin\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16146,12 +16892,17 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.options) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -16170,6 +16921,9 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 6)
     }
+    try { if let v = self._origin {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16180,6 +16934,7 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
     if lhs.requestID != rhs.requestID {return false}
     if lhs.options != rhs.options {return false}
     if lhs.nodeID != rhs.nodeID {return false}
+    if lhs._origin != rhs._origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16285,7 +17040,7 @@ nonisolated extension Warren_V1_GetVolumeByNameResponse: SwiftProtobuf.Message, 
 
 nonisolated extension Warren_V1_DeleteVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeleteVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}request_id\0\u{1}force\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}request_id\0\u{1}force\0\u{1}now\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16296,6 +17051,7 @@ nonisolated extension Warren_V1_DeleteVolumeRequest: SwiftProtobuf.Message, Swif
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.force) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.now) }()
       default: break
       }
     }
@@ -16311,6 +17067,9 @@ nonisolated extension Warren_V1_DeleteVolumeRequest: SwiftProtobuf.Message, Swif
     if self.force != false {
       try visitor.visitSingularBoolField(value: self.force, fieldNumber: 3)
     }
+    if self.now != false {
+      try visitor.visitSingularBoolField(value: self.now, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16318,6 +17077,7 @@ nonisolated extension Warren_V1_DeleteVolumeRequest: SwiftProtobuf.Message, Swif
     if lhs.id != rhs.id {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.force != rhs.force {return false}
+    if lhs.now != rhs.now {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16325,18 +17085,118 @@ nonisolated extension Warren_V1_DeleteVolumeRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_DeleteVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeleteVolumeResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}trash_id\0\u{1}notes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.trashID) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.trashID.isEmpty {
+      try visitor.visitSingularStringField(value: self.trashID, fieldNumber: 1)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_DeleteVolumeResponse, rhs: Warren_V1_DeleteVolumeResponse) -> Bool {
+    if lhs.trashID != rhs.trashID {return false}
+    if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UndeleteVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UndeleteVolumeRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}replace\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if self.replace != false {
+      try visitor.visitSingularBoolField(value: self.replace, fieldNumber: 3)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UndeleteVolumeRequest, rhs: Warren_V1_UndeleteVolumeRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.replace != rhs.replace {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UndeleteVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UndeleteVolumeResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}notes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UndeleteVolumeResponse, rhs: Warren_V1_UndeleteVolumeResponse) -> Bool {
+    if lhs._volume != rhs._volume {return false}
+    if lhs.notes != rhs.notes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16379,7 +17239,7 @@ nonisolated extension Warren_V1_ReleaseVolumeRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ReleaseVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReleaseVolumeResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}findings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16388,6 +17248,7 @@ nonisolated extension Warren_V1_ReleaseVolumeResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       default: break
       }
     }
@@ -16401,11 +17262,15 @@ nonisolated extension Warren_V1_ReleaseVolumeResponse: SwiftProtobuf.Message, Sw
     try { if let v = self._volume {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ReleaseVolumeResponse, rhs: Warren_V1_ReleaseVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
+    if lhs.findings != rhs.findings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16696,7 +17561,7 @@ nonisolated extension Warren_V1_ExportVolumeResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ImportVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImportVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}replace\0\u{1}chunk\0\u{1}end\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}replace\0\u{1}chunk\0\u{1}end\0\u{1}now\0\u{3}strip_components\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16709,6 +17574,8 @@ nonisolated extension Warren_V1_ImportVolumeRequest: SwiftProtobuf.Message, Swif
       case 3: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.chunk) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.end) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.now) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.stripComponents) }()
       default: break
       }
     }
@@ -16730,6 +17597,12 @@ nonisolated extension Warren_V1_ImportVolumeRequest: SwiftProtobuf.Message, Swif
     if self.end != false {
       try visitor.visitSingularBoolField(value: self.end, fieldNumber: 5)
     }
+    if self.now != false {
+      try visitor.visitSingularBoolField(value: self.now, fieldNumber: 6)
+    }
+    if self.stripComponents != 0 {
+      try visitor.visitSingularUInt32Field(value: self.stripComponents, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16737,6 +17610,8 @@ nonisolated extension Warren_V1_ImportVolumeRequest: SwiftProtobuf.Message, Swif
     if lhs.name != rhs.name {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.replace != rhs.replace {return false}
+    if lhs.now != rhs.now {return false}
+    if lhs.stripComponents != rhs.stripComponents {return false}
     if lhs.chunk != rhs.chunk {return false}
     if lhs.end != rhs.end {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -16746,7 +17621,7 @@ nonisolated extension Warren_V1_ImportVolumeRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_ImportVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImportVolumeResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}notes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16755,6 +17630,7 @@ nonisolated extension Warren_V1_ImportVolumeResponse: SwiftProtobuf.Message, Swi
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
       default: break
       }
     }
@@ -16768,11 +17644,15 @@ nonisolated extension Warren_V1_ImportVolumeResponse: SwiftProtobuf.Message, Swi
     try { if let v = self._volume {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ImportVolumeResponse, rhs: Warren_V1_ImportVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
+    if lhs.notes != rhs.notes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16780,7 +17660,7 @@ nonisolated extension Warren_V1_ImportVolumeResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListVolumesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{3}ask_nodes\0\u{1}sizes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{3}ask_nodes\0\u{1}sizes\0\u{1}paths\0\u{1}deleted\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16791,6 +17671,8 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.askNodes) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.sizes) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.paths) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.deleted) }()
       default: break
       }
     }
@@ -16810,6 +17692,12 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
     if self.sizes != false {
       try visitor.visitSingularBoolField(value: self.sizes, fieldNumber: 3)
     }
+    if self.paths != false {
+      try visitor.visitSingularBoolField(value: self.paths, fieldNumber: 4)
+    }
+    if self.deleted != false {
+      try visitor.visitSingularBoolField(value: self.deleted, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16817,6 +17705,8 @@ nonisolated extension Warren_V1_ListVolumesRequest: SwiftProtobuf.Message, Swift
     if lhs._page != rhs._page {return false}
     if lhs.askNodes != rhs.askNodes {return false}
     if lhs.sizes != rhs.sizes {return false}
+    if lhs.paths != rhs.paths {return false}
+    if lhs.deleted != rhs.deleted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

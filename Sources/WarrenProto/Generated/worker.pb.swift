@@ -29,6 +29,50 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+package nonisolated enum Warren_V1_PathState: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+
+  /// also an empty directory on which a file system was mounted when it was last used
+  case missing // = 1
+  case empty // = 2
+  case hasContent // = 3
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .missing
+    case 2: self = .empty
+    case 3: self = .hasContent
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .missing: return 1
+    case .empty: return 2
+    case .hasContent: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_PathState] = [
+    .unspecified,
+    .missing,
+    .empty,
+    .hasContent,
+  ]
+
+}
+
 package nonisolated struct Warren_V1_WorkerMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -780,6 +824,39 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .listUsage(newValue)}
   }
 
+  /// These need feature level 6.
+  package var trashVolume: Warren_V1_VolumeOperation {
+    get {
+      if case .trashVolume(let v)? = request {return v}
+      return Warren_V1_VolumeOperation()
+    }
+    set {request = .trashVolume(newValue)}
+  }
+
+  package var restoreVolume: Warren_V1_VolumeOperation {
+    get {
+      if case .restoreVolume(let v)? = request {return v}
+      return Warren_V1_VolumeOperation()
+    }
+    set {request = .restoreVolume(newValue)}
+  }
+
+  package var listTrash: Warren_V1_VolumeOperation {
+    get {
+      if case .listTrash(let v)? = request {return v}
+      return Warren_V1_VolumeOperation()
+    }
+    set {request = .listTrash(newValue)}
+  }
+
+  package var surveyData: Warren_V1_SurveyOperation {
+    get {
+      if case .surveyData(let v)? = request {return v}
+      return Warren_V1_SurveyOperation()
+    }
+    set {request = .surveyData(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -808,6 +885,11 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case deleteVolume(Warren_V1_VolumeOperation)
     case exportImage(Warren_V1_ShareImageRequest)
     case listUsage(Warren_V1_ListUsageRequest)
+    /// These need feature level 6.
+    case trashVolume(Warren_V1_VolumeOperation)
+    case restoreVolume(Warren_V1_VolumeOperation)
+    case listTrash(Warren_V1_VolumeOperation)
+    case surveyData(Warren_V1_SurveyOperation)
 
   }
 
@@ -877,6 +959,51 @@ package nonisolated struct Warren_V1_VolumeOperation: Sendable {
 
   /// for export_volume: wait until no container uses it
   package var exclusive: Bool = false
+
+  /// for import_volume and trash_volume: what the node keeps beside the data
+  package var record: Warren_V1_Volume {
+    get {_record ?? Warren_V1_Volume()}
+    set {_record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  package var hasRecord: Bool {self._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  package mutating func clearRecord() {self._record = nil}
+
+  /// For import_volume.
+  package var stripComponents: UInt32 = 0
+
+  /// the directory whose owner and mode the top gets, unless the archive has them
+  package var replaces: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _record: Warren_V1_Volume? = nil
+}
+
+/// Answered with a volume for each directory, also of paths and in the trash, and with the state of each path.
+package nonisolated struct Warren_V1_SurveyOperation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var paths: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_PathReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var path: String = String()
+
+  package var state: Warren_V1_PathState = .unspecified
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1025,13 +1152,30 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .peer(newValue)}
   }
 
-  /// data_id, name and size_bytes
+  /// what the node knows of a directory
   package var volume: Warren_V1_Volume {
     get {
       if case .volume(let v)? = output {return v}
       return Warren_V1_Volume()
     }
     set {output = .volume(newValue)}
+  }
+
+  package var path: Warren_V1_PathReport {
+    get {
+      if case .path(let v)? = output {return v}
+      return Warren_V1_PathReport()
+    }
+    set {output = .path(newValue)}
+  }
+
+  /// about an imported archive
+  package var note: String {
+    get {
+      if case .note(let v)? = output {return v}
+      return String()
+    }
+    set {output = .note(newValue)}
   }
 
   /// a piece of it
@@ -1089,8 +1233,11 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case progress(Warren_V1_PullImageProgress)
     case pruned(Warren_V1_PruneImagesResponse)
     case peer(Warren_V1_Peer)
-    /// data_id, name and size_bytes
+    /// what the node knows of a directory
     case volume(Warren_V1_Volume)
+    case path(Warren_V1_PathReport)
+    /// about an imported archive
+    case note(String)
     /// a piece of it
     case archive(Data)
     case checksum(String)
@@ -1107,6 +1254,10 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "warren.v1"
+
+nonisolated extension Warren_V1_PathState: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PATH_STATE_UNSPECIFIED\0\u{1}PATH_STATE_MISSING\0\u{1}PATH_STATE_EMPTY\0\u{1}PATH_STATE_HAS_CONTENT\0")
+}
 
 nonisolated extension Warren_V1_WorkerMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkerMessage"
@@ -2240,7 +2391,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2432,6 +2583,58 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .listUsage(v)
         }
       }()
+      case 17: try {
+        var v: Warren_V1_VolumeOperation?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .trashVolume(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .trashVolume(v)
+        }
+      }()
+      case 18: try {
+        var v: Warren_V1_VolumeOperation?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .restoreVolume(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .restoreVolume(v)
+        }
+      }()
+      case 19: try {
+        var v: Warren_V1_VolumeOperation?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .listTrash(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .listTrash(v)
+        }
+      }()
+      case 20: try {
+        var v: Warren_V1_SurveyOperation?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .surveyData(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .surveyData(v)
+        }
+      }()
       default: break
       }
     }
@@ -2507,6 +2710,22 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .listUsage?: try {
       guard case .listUsage(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    }()
+    case .trashVolume?: try {
+      guard case .trashVolume(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
+    case .restoreVolume?: try {
+      guard case .restoreVolume(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+    }()
+    case .listTrash?: try {
+      guard case .listTrash(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+    }()
+    case .surveyData?: try {
+      guard case .surveyData(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
     }()
     default: break
     }
@@ -2592,7 +2811,7 @@ nonisolated extension Warren_V1_LoadOperation: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeOperation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_id\0\u{1}name\0\u{1}sizes\0\u{1}exclusive\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_id\0\u{1}name\0\u{1}sizes\0\u{1}exclusive\0\u{1}record\0\u{3}strip_components\0\u{1}replaces\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2604,12 +2823,19 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.sizes) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.exclusive) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.stripComponents) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.replaces) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.dataID.isEmpty {
       try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 1)
     }
@@ -2622,6 +2848,15 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
     if self.exclusive != false {
       try visitor.visitSingularBoolField(value: self.exclusive, fieldNumber: 4)
     }
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.stripComponents != 0 {
+      try visitor.visitSingularUInt32Field(value: self.stripComponents, fieldNumber: 6)
+    }
+    if !self.replaces.isEmpty {
+      try visitor.visitSingularStringField(value: self.replaces, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2630,6 +2865,74 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
     if lhs.name != rhs.name {return false}
     if lhs.sizes != rhs.sizes {return false}
     if lhs.exclusive != rhs.exclusive {return false}
+    if lhs._record != rhs._record {return false}
+    if lhs.stripComponents != rhs.stripComponents {return false}
+    if lhs.replaces != rhs.replaces {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SurveyOperation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}paths\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SurveyOperation, rhs: Warren_V1_SurveyOperation) -> Bool {
+    if lhs.paths != rhs.paths {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PathReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}state\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PathReport, rhs: Warren_V1_PathReport) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.state != rhs.state {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2758,7 +3061,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2923,6 +3226,27 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .usage(v)
         }
       }()
+      case 15: try {
+        var v: Warren_V1_PathReport?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .path(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .path(v)
+        }
+      }()
+      case 16: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.output != nil {try decoder.handleConflictingOneOf()}
+          self.output = .note(v)
+        }
+      }()
       default: break
       }
     }
@@ -2989,6 +3313,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .usage?: try {
       guard case .usage(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    }()
+    case .path?: try {
+      guard case .path(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    }()
+    case .note?: try {
+      guard case .note(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 16)
     }()
     case nil: break
     }

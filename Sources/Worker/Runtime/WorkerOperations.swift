@@ -102,9 +102,16 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.directories.export(data, mayChange: !exclusive, to: write)
   }
 
-  package func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws {
-    try await volumes.directories.import(data, name: name, from: archive)
+  package func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
+    try await volumes.directories.import(request.volume.dataID, name: request.volume.name, from: archive)
+    return []
   }
+
+  package func trashVolume(_ volume: VolumeCopy) async throws { throw Self.noTrash }
+  package func restoreVolume(_ data: String) async throws { throw Self.noTrash }
+  package func listTrash(withSizes: Bool) async throws -> [VolumeCopy] { throw Self.noTrash }
+  package func surveyData(paths: [String]) async throws -> NodeData { throw Self.noTrash }
+  private static let noTrash = WarrenError(.unimplemented, "this node has no trash; upgrade Warren there")
 
   package func checksum(ofVolume data: String) async throws -> String { try await volumes.directories.checksum(data) }
 

@@ -99,7 +99,10 @@ struct OperationServer: Sendable {
     case .importVolume(let volume):
       try await started(writer)
       let archive = Self.archive(try await Self.first(inputs))
-      try await operations.importVolume(volume.dataID, name: volume.name) { write in for try await piece in archive { try await write(piece) } }
+      let notes = try await operations.importVolume(VolumeImport(wire: volume)) { write in
+        for try await piece in archive { try await write(piece) }
+      }
+      for note in notes { try await writer.write(.with { $0.note = note }) }
     case .checksumVolume(let volume):
       try await started(writer)
       let checksum = try await operations.checksum(ofVolume: volume.dataID)
@@ -107,6 +110,20 @@ struct OperationServer: Sendable {
     case .deleteVolume(let volume):
       try await started(writer)
       try await operations.deleteVolume(volume.dataID)
+    case .trashVolume(let volume):
+      try await started(writer)
+      try await operations.trashVolume(VolumeCopy(wire: volume.record))
+    case .restoreVolume(let volume):
+      try await started(writer)
+      try await operations.restoreVolume(volume.dataID)
+    case .listTrash(let volume):
+      try await started(writer)
+      for copy in try await operations.listTrash(withSizes: volume.sizes) {
+        try await writer.write(.with { $0.volume = copy.wire })
+      }
+    case .surveyData(let survey):
+      try await started(writer)
+      try await write(try await operations.surveyData(paths: survey.paths), writer)
     case nil:
       throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
     }
@@ -116,6 +133,17 @@ struct OperationServer: Sendable {
 
   private func write(_ images: [NodeImage], _ writer: Writer) async throws {
     for image in images { try await writer.write(.with { $0.image = image.wire(on: node) }) }
+  }
+
+  private func write(_ data: NodeData, _ writer: Writer) async throws {
+    for copy in data.copies { try await writer.write(.with { $0.volume = copy.wire }) }
+    for (path, state) in data.paths {
+      try await writer.write(
+        .with {
+          $0.path.path = path
+          $0.path.state = state.wire
+        })
+    }
   }
 
   private static func first(_ inputs: AsyncStream<Inputs>) async throws -> Inputs {

@@ -13,6 +13,7 @@ final class FakeDisks: Sendable {
 
   struct State {
     var directories: [NodeID: [String: Directory]] = [:]
+    var trash: [NodeID: [String: (copy: VolumeCopy, content: String)]] = [:]
     var disconnected: Set<NodeID> = []
     /// Calls of this name wait until it is changed.
     var held: String?
@@ -69,14 +70,16 @@ final class FakeDisks: Sendable {
       try await write(Array(try content(data).utf8))
     }
 
-    func importVolume(_ data: String, name: String, from archive: @escaping ArchiveSource) async throws {
+    func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
       let bytes = NIOLockedValueBox<[UInt8]>([])
       try await archive { chunk in bytes.withLockedValue { $0 += chunk } }
       try disks.state.withLockedValue { state in
         if let error = state.importError { throw error }
         let content = String(decoding: bytes.withLockedValue { $0 }, as: UTF8.self) + (state.corruptsImports ? "!" : "")
-        state.directories[node, default: [:]][data] = Directory(name: name, content: content)
+        let volume = request.volume
+        state.directories[node, default: [:]][volume.dataID] = Directory(name: volume.name, content: content)
       }
+      return []
     }
 
     func checksum(ofVolume data: String) async throws -> String {
@@ -86,7 +89,38 @@ final class FakeDisks: Sendable {
 
     func deleteVolume(_ data: String) async throws {
       try await begin("delete")
-      disks.change { $0.directories[node]?[data] = nil }
+      disks.change {
+        $0.directories[node]?[data] = nil
+        $0.trash[node]?[data] = nil
+      }
+    }
+
+    func trashVolume(_ volume: VolumeCopy) async throws {
+      try await begin("delete")
+      try disks.state.withLockedValue { state in
+        if let directory = state.directories[node]?.removeValue(forKey: volume.dataID) {
+          state.trash[node, default: [:]][volume.dataID] = (volume, directory.content)
+        }
+        if state.trash[node]?[volume.dataID] == nil { throw WarrenError(.notFound, "no \(volume.dataID)") }
+      }
+    }
+
+    func restoreVolume(_ data: String) {
+      disks.change { state in
+        guard let (copy, content) = state.trash[node]?.removeValue(forKey: data) else { return }
+        state.directories[node, default: [:]][data] = Directory(name: copy.name, content: content)
+      }
+    }
+
+    func listTrash(withSizes: Bool) -> [VolumeCopy] {
+      disks.state.withLockedValue { $0.trash[node, default: [:]].values.map(\.copy) }
+    }
+
+    func surveyData(paths: [String]) -> NodeData {
+      var data = NodeData()
+      data.copies = listVolumes(nil, withSizes: false) + listTrash(withSizes: false)
+      for path in paths { data.paths[path] = .missing }
+      return data
     }
   }
 }

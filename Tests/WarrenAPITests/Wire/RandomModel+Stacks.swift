@@ -5,6 +5,7 @@ extension RandomModel {
   static let findingKinds: [Finding.Kind] = [
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
+    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack,
@@ -50,7 +51,18 @@ extension RandomModel {
     return value
   }
 
-  mutating func dataLocation() -> DataLocation { DataLocation(node: NodeID(text()), dataID: text(), volume: text()) }
+  mutating func dataLocation() -> DataLocation {
+    var value = DataLocation(node: NodeID(text()), dataID: text(), volume: text())
+    value.trashed = optional { $0.volumeCopy() }
+    return value
+  }
+
+  mutating func volumeCopy() -> VolumeCopy {
+    var value = VolumeCopy(volume(), deletedAt: optional { $0.time() })
+    value.sizeBytes = pick([nil, 7])
+    value.isEmpty = bool()
+    return value
+  }
 
   mutating func operation() -> ClusterOperation {
     var value = ClusterOperation(id: OperationID(text()), kind: pick(Self.operationKinds), subject: text())
@@ -67,6 +79,7 @@ extension RandomModel {
     value.services = texts().map { ServiceID($0) }
     value.pruned = list { $0.objectName() }
     value.deletesVolumes = bool()
+    value.skipsTrash = bool()
     value.copies = list { $0.dataLocation() }
     value.garbage = list { $0.dataLocation() }
     value.unknown = unknown()

@@ -25,6 +25,11 @@ extension RandomModel {
     value.owner = optional { $0.volumeOwner() }
     value.transfer = optional { .init(action: $0.text(), dataID: $0.text(), term: $0.uint64()) }
     value.bindings = uint64()
+    value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
+    value.usedAt = optional { $0.time() }
+    value.path = text()
+    value.origin = optional { .init(project: $0.text(), path: $0.text()) }
+    value.disposal = pick([nil, .trash, .delete])
     value.unknown = unknown()
     return value
   }

@@ -56,6 +56,8 @@ extension RandomModel {
     value.restoration = optional { .init(from: $0.time(), at: $0.time()) }
     value.range = optional { $0.range() }
     value.requestedRange = optional { $0.range() }
+    value.verifiesData = bool()
+    value.discardedVolumes = [text(): time()]
     value.unknown = unknown()
     return value
   }
@@ -283,6 +285,8 @@ extension RandomModel {
     value.startsAfter = texts()
     value.address = optional { $0.address() }
     value.volumes = list { $0.volumeBinding() }
+    value.paths = list { $0.volumeBinding() }
+    value.awaitsVerification = bool()
     value.volumeNote = text()
     value.expandedHostname = text()
     value.lingers = bool()

@@ -1,0 +1,54 @@
+// Which bind mounts hold data, and how paths relate. Symbolic links are not followed: only a node could.
+
+extension String {
+  /// Whether this path is the directory, or below it. Both must be normalised.
+  package func isWithin(_ directory: String) -> Bool {
+    self == directory || hasPrefix(directory == "/" ? "/" : directory + "/")
+  }
+
+  package func overlaps(path other: String) -> Bool { isWithin(other) || other.isWithin(self) }
+}
+
+extension Mount {
+  /// Every node has its own of these, so they say nothing about where a task belongs.
+  private static let systemTrees = ["/run", "/var/run", "/dev", "/sys", "/proc", "/lib/modules", "/usr/share/zoneinfo"]
+  private static let systemPaths = ["/", "/tmp", "/etc/localtime", "/etc/timezone", "/etc/machine-id"]
+
+  /// The normalised source of a bind mount that may hold data; nil for any other mount.
+  package var dataPath: String? {
+    guard kind == .bind else { return nil }
+    let path = source.normalisedPath
+    let isSystem = Self.systemPaths.contains(path) || Self.systemTrees.contains(where: path.isWithin)
+    return isSystem || path.hasSuffix(".sock") ? nil : path
+  }
+}
+
+extension TaskSpec {
+  /// The paths on its node that it writes data to.
+  package var writtenPaths: [String] { writableBinds.compactMap(\.dataPath) }
+}
+
+extension ClusterVolume {
+  package var isPath: Bool { !path.isEmpty }
+
+  /// The directory on its node that is not Warren's: its path, or the device of a volume with `o=bind`.
+  package var hostPath: String? { isPath ? path : options.type == "none" ? options.device.normalisedPath : nil }
+
+  /// A new record of an absolute path.
+  package init(id: VolumeID, path: String, on node: NodeID) {
+    self.init(id: id, name: path)
+    self.path = path
+    nodeID = node
+  }
+}
+
+extension ClusterVolume.Origin {
+  /// `shop_nginx.conf-1a2b3c4d`: the name of its record or config, the same in every checkout. The hash is FNV-1a.
+  package var name: String {
+    let hash = path.utf8.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+    let last = path.split(separator: "/").last.map(String.init) ?? ""
+    let base = last.replacing(/^\.+|[^A-Za-z0-9._-]/, with: "").prefix(40)
+    let digits = String(UInt64(hash) | 1 << 32, radix: 16).dropFirst()
+    return "\(project.isEmpty ? "path" : project)_\(base.isEmpty ? "dir" : base)-\(digits)"
+  }
+}
