@@ -8,6 +8,7 @@ extension StoreTransaction: ReconcilerTransaction {
   package var tasks: StoreTable<ClusterTask> { view.tasks }
   package var services: StoreTable<ClusterService> { view.services }
   package var volumes: StoreTable<ClusterVolume> { view.volumes }
+  package var isVerifyingData: Bool { view.cluster?.verifiesData == true }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   package func mayStart(_ service: ClusterService) -> Bool { view.blockers(of: service).isEmpty }
@@ -37,9 +38,22 @@ extension StoreChange {
     switch self {
     case .service(nil, let new?): new.spec.mode != .replicated(replicas: 0) || new.waitsToStart || new.virtualIP == nil
     case .service, .task, .node: true
-    case .cluster(let old, let new): old?.range != new?.range || old?.requestedRange != new?.requestedRange
-    case .volume(let old, let new): old != nil && (old?.transfer != new?.transfer || old?.dataID != new?.dataID)
+    case .cluster(let old, let new):
+      old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
+    case .volume(let old, let new): old?.placement != new?.placement
     case .token, .secret, .secretValue, .network, .stack, .stackDeploy, .operation, .request: false
     }
+  }
+}
+
+extension ClusterVolume {
+  /// The record without what placing a task with it changes.
+  fileprivate var placement: ClusterVolume {
+    var volume = self
+    volume.meta = Meta()
+    volume.bindings = 0
+    volume.usedAt = nil
+    volume.hasData = false
+    return volume
   }
 }

@@ -51,6 +51,8 @@ package struct Agenda {
         services.insert(new.id)
         services.formUnion(waiting)
       }
+      // A task may wait for one of its own to let go of data that it now asks for again.
+      if let old, old.revision != new.revision { placement = true }
       if let old, old.pins.contains(where: { new.pins[$0.key] != $0.value }) { placement = true }
       if new.mayWaitForOthers { waiting.insert(new.id) } else { waiting.remove(new.id) }
     } else if let old {

@@ -11,6 +11,8 @@ package protocol ReconcilerTransaction {
   var tasks: Tasks { get }
   var services: Services { get }
   var volumes: Volumes { get }
+  /// After a restore, until the records of data have been compared with the nodes' disks.
+  var isVerifyingData: Bool { get }
   func service(_ id: ServiceID) -> ClusterService?
   func tasks(ofService id: ServiceID) -> [ClusterTask]
   /// Whether all is up, or complete, that has to be before the service gets its first tasks or is updated.

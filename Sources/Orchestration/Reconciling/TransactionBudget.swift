@@ -17,13 +17,22 @@ package struct TransactionBudget {
 
   /// Whether all of these fit together; the first always does.
   package mutating func take(_ task: ClusterTask?, volumes: [ClusterVolume], service: ClusterService?) -> Bool {
-    let size = volumes.reduce(0) { $0 + 2 * Self.size(of: $1.options) + $1.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 8 } }
+    let size = volumes.reduce(0) { $0 + Self.size(of: $1) }
     let total = size + (task.map(Self.size) ?? 0) + (service.map(Self.size) ?? 0)
     return total == 0 || take(total)
   }
 
   private static func size(of task: ClusterTask) -> Int {
-    task.volumes.reduce(task.spec.approximateBytes + task.status.approximateBytes + 512) { $0 + size(of: $1.options) }
+    (task.volumes + task.paths).reduce(task.spec.approximateBytes + task.status.approximateBytes + 512) {
+      $0 + size(of: $1.options) + 2 * $1.path.utf8.count
+    }
+  }
+
+  /// With a binding of it.
+  private static func size(of volume: ClusterVolume) -> Int {
+    let labels = volume.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 8 }
+    let users = volume.lastUsers.reduce(0) { $0 + $1.service.utf8.count + $1.stack.utf8.count + 12 }
+    return 2 * size(of: volume.options) + 4 * volume.path.utf8.count + labels + users
   }
 
   private static func size(of service: ClusterService) -> Int {

@@ -55,12 +55,28 @@ package enum Scheduler {
     return (changed, binder.changed, tryAgainAt)
   }
 
+  /// Where a service's next task could be placed now, if it had no data. The best node comes first.
+  package static func nodes(
+    fitting service: ClusterService, beside tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>,
+    now: Timestamp
+  ) -> [NodeID] {
+    var load = ClusterLoad(nodes: nodes)
+    // Its own tasks make room when they are replaced.
+    for task in tasks where task.status.state != .pending && task.serviceID != service.id { load.add(task, now: now) }
+    let task = ClusterTask(
+      id: "", serviceID: service.id, serviceName: service.spec.name, slot: 1, revision: service.revision,
+      spec: service.spec.task)
+    let filters = [AvailabilityFilter()] + filters(for: task, load)
+    let fitting = load.nodes.indices.filter { position in filters.allSatisfy { $0.check(load.nodes[position]) == nil } }
+    return zip(fitting, load.preferences(fitting, for: task)).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
+  }
+
   private static func place(_ task: ClusterTask, on load: inout ClusterLoad, _ binder: inout VolumeBinder, now: Timestamp) -> ClusterTask {
     var task = task
     switch choose(for: task, binder.demand(of: task), load) {
     case .wait(let reason): task.status.message = reason
     case .node(let position):
-      if let reason = binder.bind(&task, to: load.nodes[position].node) {
+      if let reason = binder.bind(&task, to: load.nodes[position].node, now: now) {
         task.status.message = reason
         break
       }
@@ -87,6 +103,11 @@ package enum Scheduler {
       return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
     case .anywhere:
       let filters = [AvailabilityFilter()] + filters
+      if let (nodes, path) = demand.candidates {
+        let choice = best(of: nodes.compactMap(load.position), for: task, filters, load)
+        guard case .wait(let reason) = choice else { return choice }
+        return .wait("\(path) is on nodes \(nodes.map(\.rawValue).joined(separator: ", ")): \(reason)")
+      }
       // A global service's task has its node already.
       let all = task.nodeID.map { load.position(of: $0).map { [$0] } ?? [] } ?? Array(load.nodes.indices)
       if let position = demand.preferred.flatMap(load.position), case .node = best(of: [position], for: task, filters, load) {

@@ -1,11 +1,13 @@
 package import ClusterModel
 
-/// The scheduler's view of volumes and pins: where a task has to run, and what placing it there decides.
+/// The scheduler's view of the records of data: where a task has to run, and what placing it there decides.
 package struct VolumeBinder {
   /// What a task's data asks of its place.
   struct Demand {
     var home = VolumeHome.anywhere
-    /// Where its anonymous volumes are.
+    /// The nodes that have a path which it reads, if several do.
+    var candidates: (nodes: [NodeID], path: String)?
+    /// Where data is that it would leave behind elsewhere.
     var preferred: NodeID?
     /// Of the services that will have to follow it to its node.
     var followers: [Placement] = []
@@ -13,72 +15,160 @@ package struct VolumeBinder {
     var obstacle: String?
   }
 
-  /// By task: the volumes that have to be stored with it.
+  private struct Bound {
+    var volume: ClusterVolume
+    let target: String
+    let pins: Bool
+    var isAnonymous = false
+  }
+
+  /// By task: the records that have to be stored with it.
   private(set) var changed: [TaskID: [ClusterVolume]] = [:]
   /// By lower-case name.
   private var volumes: [String: ClusterVolume] = [:]
-  private var anonymous: [ServiceID: [ClusterVolume]] = [:]
+  /// By the lower-case name of their service, which may have been deleted and created again.
+  private var anonymous: [String: [ClusterVolume]] = [:]
+  private var paths = PathRecords([])
+  /// By the lower-case name of the service whose network they share.
+  private var sidecars: [String: [ClusterService]] = [:]
+  private var recordsPaths = false
+  private var isVerifying = false
   private var ties: VolumeTies?
+  private var writers: DepartingWriters?
   private let makeTies: () -> VolumeTies
+  private let makeWriters: () -> DepartingWriters
   private let service: (ServiceID) -> ClusterService?
   private let newID: () -> VolumeID
 
   package init(_ transaction: some ReconcilerTransaction, newID: @escaping () -> VolumeID) {
-    for volume in transaction.volumes {
+    for volume in transaction.volumes where !volume.isPath {
       volumes[volume.name.lowercased()] = volume
-      if let owner = volume.owner, !owner.isRenewed { anonymous[owner.serviceID, default: []].append(volume) }
+      guard let owner = volume.owner, !owner.isRenewed else { continue }
+      anonymous[owner.serviceName.lowercased(), default: []].append(volume)
     }
+    paths = PathRecords(transaction.volumes)
+    for service in transaction.services where !service.spec.task.networkOf.isEmpty && !service.deleting {
+      sidecars[service.spec.task.networkOf.lowercased(), default: []].append(service)
+    }
+    recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
+    isVerifying = transaction.isVerifyingData
     makeTies = { VolumeTies(services: transaction.services, volumes: transaction.volumes) }
-    (service, self.newID) = (transaction.service, newID)
+    makeWriters = { DepartingWriters(transaction.tasks, service: transaction.service) }
+    service = transaction.service
+    self.newID = newID
   }
 
   /// For a cluster without volumes.
   package init() {
     makeTies = { VolumeTies(services: [], volumes: []) }
-    (service, newID) = ({ _ in nil }, { .random() })
+    makeWriters = { DepartingWriters([]) { _ in nil } }
+    service = { _ in nil }
+    newID = { .random() }
   }
 
   mutating func demand(of task: ClusterTask) -> Demand {
     let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
     let names = task.slot > 0 ? task.spec.namedVolumes.compactMap { template.resolve($0.source)?.lowercased() } : []
-    let (named, earlier) = (names.compactMap { volumes[$0] }, anonymousVolumes(of: task))
+    let named = names.compactMap { volumes[$0] }
+    let earlier = anonymousVolumes(of: task)
     var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
+    if isVerifying, !earlier.isEmpty || task.spec.container.mounts.contains(where: { $0.kind == .volume }) {
+      demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
+    }
     guard task.slot > 0 else { return demand }
-    demand.home = VolumeHome(volumes: named, pin: task.spec.pinsSlots ? service(task.serviceID)?.pins[task.slot] : nil)
-    guard demand.home == .anywhere, !names.isEmpty else { return demand }
-    // Its volumes have no node yet. Another service may use one of them together with one that has.
-    let ties = ties ?? makeTies()
-    self.ties = ties
-    let group = ties.group(of: names)
-    let tied = group.names.compactMap { volumes[$0] }.filter { $0.owner == nil }
-    let home = VolumeHome(volumes: tied, pin: group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first)
-    if case .node = home { demand.home = home }
-    demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
+    var anchors: [ClusterVolume] = []
+    for mount in task.spec.container.mounts {
+      let claims = claims(of: task, for: mount)
+      guard let first = claims.first else { continue }
+      if !mount.createsSource {
+        demand.preferred = demand.preferred ?? first.nodeID
+      } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
+        anchors.append(first)
+      } else {
+        let nodes = claims.compactMap(\.nodeID).filter { demand.candidates?.nodes.contains($0) ?? true }
+        demand.candidates = (nodes, first.path)
+      }
+    }
+    let pin = service(task.serviceID)?.pins[task.slot]
+    demand.home = VolumeHome(of: task.spec, volumes: named, paths: anchors, pin: pin)
+    if demand.home == .anywhere, !names.isEmpty { followTies(of: names, &demand) }
+    demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
     return demand
   }
 
-  /// Gives the task its volumes, and those that have no node yet this one.
+  /// A task that shares this one's network can only follow it to where its own data is.
+  private func nodeOfSidecar(of task: ClusterTask) -> NodeID? {
+    let records = (sidecars[task.serviceName.lowercased()] ?? []).flatMap { sidecar in
+      paths.anchors(of: sidecar.spec.name, slot: task.slot, sidecar.spec.task)
+        + sidecar.volumeNames(ofSlot: task.slot).compactMap { volumes[$0] }
+    }
+    return records.compactMap(\.nodeID).min()
+  }
+
+  /// The volumes have no node yet. Another service may use one of them together with data that has.
+  private mutating func followTies(of names: [String], _ demand: inout Demand) {
+    let ties = ties ?? makeTies()
+    self.ties = ties
+    let group = ties.group(of: names)
+    let tied = group.names.compactMap { volumes[$0] }
+    let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
+    let pin = anchors.isEmpty ? group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first : nil
+    let home = VolumeHome(volumes: tied.filter { $0.owner == nil } + anchors, pin: pin)
+    if case .node = home { demand.home = home }
+    demand.preferred = demand.preferred ?? tied.first { $0.owner != nil }?.nodeID
+    demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
+  }
+
+  /// Gives the task its volumes and paths, and those that have no node yet this one.
   /// - Returns: why it cannot be placed there after all.
-  mutating func bind(_ task: inout ClusterTask, to node: ClusterNode) -> String? {
-    var bound: [(volume: ClusterVolume, binding: VolumeBinding)] = []
+  mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
+    var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
       let name = volumeName(for: mount, of: task, on: node)
-      var volume = bound.first { $0.volume.name == name }?.volume ?? volumes[name.lowercased()] ?? ClusterVolume(id: newID(), name: name)
-      if volumes[name.lowercased()] == nil { volume.labels[ServiceSpec.stackLabel] = service(task.serviceID)?.spec.labels[ServiceSpec.stackLabel] }
+      var volume = bound.first { $0.volume.name == name }?.volume ?? volume(named: name, for: task)
       if let lock = Self.lock(volume) { return lock }
       if let other = volume.nodeID, other != node.id { return "volume \(volume.name) is on node \(other)" }
       if !volume.options.isShared { volume.nodeID = node.id }
-      let isSlots = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot).resolve(mount.source) != nil
-      var binding = VolumeBinding(volume, at: mount.target, pins: isSlots && !volume.options.isShared)
-      // Another slot's anonymous volume may be mounted by its name.
-      binding.isAnonymous = false
-      bound.append((volume, binding))
+      let template = TaskTemplate(service: task.serviceID, name: task.serviceName, slot: task.slot)
+      let pins = template.resolve(mount.source) != nil && !volume.options.isShared
+      bound.append(Bound(volume: volume, target: mount.target, pins: pins))
     }
+    var placed = task
+    placed.nodeID = node.id
+    bound += bindAnonymousVolumes(of: &placed)
+    let left = recordsPaths ? bindPaths(of: &placed, on: node.id, to: &bound) : []
+    if bound.isEmpty, placed.spec.writableBinds.isEmpty {
+      task.volumeNote = placed.volumeNote
+      return nil
+    }
+    for index in bound.indices {
+      bound[index].volume.bindings += 1
+      bound[index].volume.usedAt = max(now, bound[index].volume.usedAt ?? now)
+      if !bound[index].volume.isPath { bound[index].volume.addUser(user(task, slot: 0)) }
+      var binding = VolumeBinding(bound[index].volume, at: bound[index].target, pins: bound[index].pins)
+      // Another slot's anonymous volume may be mounted by its name.
+      binding.isAnonymous = bound[index].isAnonymous
+      if binding.path.isEmpty { placed.volumes.append(binding) } else { placed.paths.append(binding) }
+    }
+    let writers = writers ?? makeWriters()
+    self.writers = writers
+    if let obstacle = writers.obstacle(to: placed) { return obstacle }
+    task = placed
+    for volume in left + bound.map(\.volume) {
+      if volume.isPath { paths.set(volume) } else { volumes[volume.name.lowercased()] = volume }
+      changed[task.id, default: []].append(volume)
+    }
+    return nil
+  }
+
+  private func bindAnonymousVolumes(of task: inout ClusterTask) -> [Bound] {
+    var bound: [Bound] = []
     var left: ClusterVolume?
-    for volume in anonymousVolumes(of: task) {
-      guard let owner = volume.owner, !bound.contains(where: { $0.binding.isAnonymous && $0.binding.target == owner.target }) else { continue }
-      if volume.nodeID == node.id, !task.spec.container.covers(owner.target) {
-        bound.append((volume, VolumeBinding(volume, at: owner.target, pins: false)))
+    for var volume in anonymousVolumes(of: task) {
+      guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
+      if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
+        volume.owner?.serviceID = task.serviceID
+        bound.append(Bound(volume: volume, target: owner.target, pins: false, isAnonymous: true))
       } else if owner.isCurrent {
         left = left ?? volume
       }
@@ -86,13 +176,56 @@ package struct VolumeBinder {
     if let left, let path = left.owner?.target, let home = left.nodeID {
       task.volumeNote = "started without its earlier \(path), which is kept in volume \(left.name) on node \(home)"
     }
-    task.volumes = bound.map(\.binding)
-    for var volume in bound.map(\.volume) {
-      volume.bindings += 1
-      volumes[volume.name.lowercased()] = volume
-      changed[task.id, default: []].append(volume)
+    return bound
+  }
+
+  /// Every path that it writes to gets a record. One that it only reads is bound if it has a claim on one.
+  /// - Returns: the records on other nodes that the slot gives up.
+  private func bindPaths(of task: inout ClusterTask, on node: NodeID, to bound: inout [Bound]) -> [ClusterVolume] {
+    var left: [ClusterVolume] = []
+    for mount in task.spec.container.mounts {
+      guard let path = mount.dataPath else { continue }
+      let claims = claims(of: task, for: mount)
+      let claimed = claims.first { $0.nodeID == node }
+      if mount.readOnly, claimed == nil { continue }
+      let existing = bound.first { $0.volume.path == path }?.volume ?? (claims + paths[path]).first {
+        $0.nodeID == node && $0.path == path
+      }
+      var record = existing ?? ClusterVolume(id: newID(), path: path, on: node)
+      if !record.hasUser(task.serviceName, slot: 0) { record.addUser(user(task, slot: task.slot)) }
+      let pins = mount.createsSource && claims.allSatisfy { $0.nodeID == node }
+      bound.append(Bound(volume: record, target: mount.target, pins: pins))
+      guard claimed == nil, task.slot > 0, var old = claims.first, let home = old.nodeID else { continue }
+      task.volumeNote = "started without its earlier \(mount.target), which is kept in \(path) on node \(home)"
+      old.removeUser(task.serviceName, slot: task.slot)
+      left.append(old)
     }
-    return nil
+    return left
+  }
+
+  private func claims(of task: ClusterTask, for mount: Mount) -> [ClusterVolume] {
+    guard let path = mount.dataPath else { return [] }
+    let claims = paths.claims(of: task.serviceName, slot: task.slot, on: path)
+    guard claims.isEmpty, mount.readOnly, task.slot > 0, !task.spec.pinsSlots, task.spec.namedVolumes.isEmpty,
+      task.spec.placement.constraints.isEmpty, let stack = service(task.serviceID)?.spec.stack
+    else { return claims }
+    // A reader that 0.2.0 deployed has no claim yet. It follows its stack's writer.
+    return paths.overlapping(path).filter { $0.lastUsers.contains { $0.stack == stack } }
+  }
+
+  private func user(_ task: ClusterTask, slot: Int) -> ClusterVolume.User {
+    ClusterVolume.User(service: task.serviceName, stack: service(task.serviceID)?.spec.stack ?? "", slot: slot)
+  }
+
+  private func volume(named name: String, for task: ClusterTask) -> ClusterVolume {
+    if let volume = volumes[name.lowercased()] { return volume }
+    var volume = ClusterVolume(id: newID(), name: name)
+    volume.labels[ServiceSpec.stackLabel] = service(task.serviceID)?.spec.labels[ServiceSpec.stackLabel]
+    // On each further node a global service mounts what the first volume does.
+    if task.slot == 0, let mark = name.lastIndex(of: "@"), let first = volumes[name[..<mark].lowercased()] {
+      volume.options = first.options
+    }
+    return volume
   }
 
   /// A global service has a volume on each node. The first has the plain name, so that other services can share it.
@@ -105,7 +238,9 @@ package struct VolumeBinder {
 
   /// Of the task's slot, the current ones first.
   private func anonymousVolumes(of task: ClusterTask) -> [ClusterVolume] {
-    let own = (anonymous[task.serviceID] ?? []).filter { $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID) }
+    let own = (anonymous[task.serviceName.lowercased()] ?? []).filter {
+      $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID)
+    }
     let rank = { (volume: ClusterVolume) in volume.owner?.isCurrent == true ? 0 : 1 }
     return own.sorted { (rank($0), $0.name) < (rank($1), $1.name) }
   }

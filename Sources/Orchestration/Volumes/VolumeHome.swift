@@ -8,8 +8,14 @@ package enum VolumeHome: Equatable {
   /// Its data is on two nodes.
   case conflict(String)
 
+  /// - Parameter volumes: also records of paths.
   package init(volumes: [ClusterVolume], pin: NodeID?) {
-    var claims = volumes.compactMap { volume in volume.nodeID.map { (node: $0, reason: "volume \(volume.name) is on node \($0)") } }
+    var claims = volumes.compactMap { volume in
+      volume.nodeID.map { node in
+        let reason = volume.isPath ? "it is pinned to node \(node), which has \(volume.path)" : nil
+        return (node: node, reason: reason ?? "volume \(volume.name) is on node \(node)")
+      }
+    }
     if let pin { claims.append((pin, "it is pinned to node \(pin)")) }
     guard let first = claims.first else {
       self = .anywhere
@@ -17,5 +23,13 @@ package enum VolumeHome: Equatable {
     }
     let other = claims.first { $0.node != first.node }
     self = other.map { .conflict("\(first.reason), but \($0.reason)") } ?? .node(first.node, reason: first.reason)
+  }
+
+  /// - Parameters:
+  ///   - volumes: the slot's named volumes.
+  ///   - paths: the records that anchor it. They count instead of a pin that was not asked for.
+  package init(of task: TaskSpec, volumes: [ClusterVolume], paths: [ClusterVolume], pin: NodeID?) {
+    let isPinned = task.pin || task.pinsSlots && paths.isEmpty
+    self.init(volumes: volumes + paths, pin: isPinned ? pin : nil)
   }
 }

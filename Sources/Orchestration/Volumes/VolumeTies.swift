@@ -17,17 +17,20 @@ package struct VolumeTies {
 
   package init(services: some Sequence<ClusterService>, volumes: some Sequence<ClusterVolume>) {
     var shared: Set<String> = []
-    var anonymous: [ServiceID: [Int: [String]]] = [:]
+    var anonymous: [String: [Int: [String]]] = [:]
     for volume in volumes {
       if volume.options.isShared { shared.insert(volume.name.lowercased()) }
       guard let owner = volume.owner, owner.isCurrent, owner.slot > 0 else { continue }
-      anonymous[owner.serviceID, default: [:]][owner.slot, default: []].append(volume.name.lowercased())
+      anonymous[owner.serviceName.lowercased(), default: [:]][owner.slot, default: []].append(volume.name.lowercased())
     }
-    let candidates = services.filter { !$0.deleting && (anonymous[$0.id] != nil || !$0.volumeSources.isEmpty) }
+    let candidates = services.filter {
+      !$0.deleting && (anonymous[$0.spec.name.lowercased()] != nil || !$0.volumeSources.isEmpty)
+    }
     for service in candidates.sorted(by: { $0.spec.name < $1.spec.name }) {
       guard let replicas = service.spec.mode.replicas else { continue }
-      for slot in Set(1...max(replicas, 1)).union(anonymous[service.id]?.keys.map(\.self) ?? []).sorted() {
-        let names = service.volumeNames(ofSlot: slot).filter { !shared.contains($0) } + (anonymous[service.id]?[slot] ?? [])
+      let own = anonymous[service.spec.name.lowercased()] ?? [:]
+      for slot in Set(1...max(replicas, 1)).union(own.keys).sorted() {
+        let names = service.volumeNames(ofSlot: slot).filter { !shared.contains($0) } + (own[slot] ?? [])
         for name in names { usersByName[name, default: []].append(users.count) }
         users.append(User(service: service, slot: slot, names: names))
       }

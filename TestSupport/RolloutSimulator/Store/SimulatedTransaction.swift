@@ -20,6 +20,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   var tasks: [ClusterTask] { view.tasks }
   var services: [ClusterService] { view.services }
   var volumes: [ClusterVolume] { view.volumes }
+  var isVerifyingData: Bool { false }
   func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   /// No service starts after others here.

@@ -1,0 +1,51 @@
+import ClusterModel
+
+/// Tasks that still write to data which their service has given up, because it is deleted or has other mounts now.
+///
+/// Another service's task waits for them. Nothing asked for both: it is how a renamed service meets its old self.
+struct DepartingWriters {
+  private struct Write {
+    let task: ClusterTask
+    let volume: VolumeID?
+    /// On the task's node.
+    let path: String?
+  }
+
+  private var writes: [Write] = []
+
+  init(_ tasks: some Sequence<ClusterTask>, service: (ServiceID) -> ClusterService?) {
+    for task in tasks where task.isPlaced && !task.status.state.isTerminal && !task.spec.container.mounts.isEmpty {
+      let wanted = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task.container.mounts } ?? []
+      writes += Self.writes(of: task) { mount in
+        !wanted.contains { $0.kind == mount.kind && $0.source == mount.source && !$0.readOnly }
+      }
+    }
+  }
+
+  /// - Parameter task: with its node and its bindings.
+  /// - Returns: what it has to wait for.
+  func obstacle(to task: ClusterTask) -> String? {
+    if writes.isEmpty { return nil }
+    for own in Self.writes(of: task, where: { _ in true }) {
+      let other = writes.first { other in
+        guard other.task.serviceID != task.serviceID else { return false }
+        if own.volume != nil, own.volume == other.volume { return true }
+        guard other.task.nodeID == task.nodeID, let path = own.path else { return false }
+        return other.path?.overlaps(path: path) == true
+      }
+      guard let other else { continue }
+      let name = task.volumes.first { $0.volumeID == own.volume }.map { "volume \($0.name)" } ?? own.path ?? ""
+      return "\(other.task.displayName) still writes to \(name)"
+    }
+    return nil
+  }
+
+  private static func writes(of task: ClusterTask, where isIncluded: (Mount) -> Bool) -> [Write] {
+    task.spec.container.mounts.filter { !$0.readOnly && isIncluded($0) }.compactMap { mount in
+      if let path = mount.dataPath { return Write(task: task, volume: nil, path: path) }
+      guard let binding = task.volumes.first(where: { $0.target == mount.target }) else { return nil }
+      let device = binding.options.type == "none" ? binding.options.device.normalisedPath : nil
+      return Write(task: task, volume: binding.volumeID, path: device)
+    }
+  }
+}
