@@ -1,22 +1,29 @@
 package import ClusterModel
 import ClusterSecurity
+package import ClusterStore
 package import ClusterTLS
 package import Consensus
 package import GRPCCore
 package import Manager
 import SwiftProtobuf
 import WarrenAPI
+import WarrenProto
 
 /// Passes on to the leader what only it can answer: calls that need the sessions of workers, and what it alone knows of the other managers.
-/// Changes and reads are not among them: Raft carries those to the leader.
+/// Other changes and reads are not among them: Raft carries those to the leader.
 package struct LeaderForwarding: ServerInterceptor {
+  private let store: ClusterStore
   private let log: RaftMember
   private let duties: LeaderDuties
   private let book: PeerBook
   private let credentials: CurrentCredentials
   private let now: @Sendable () -> Timestamp
 
-  package init(log: RaftMember, duties: LeaderDuties, book: PeerBook, credentials: CurrentCredentials, now: @escaping @Sendable () -> Timestamp) {
+  package init(
+    store: ClusterStore, log: RaftMember, duties: LeaderDuties, book: PeerBook, credentials: CurrentCredentials,
+    now: @escaping @Sendable () -> Timestamp
+  ) {
+    self.store = store
     self.log = log
     self.duties = duties
     self.book = book
@@ -28,7 +35,22 @@ package struct LeaderForwarding: ServerInterceptor {
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    guard try RPCPolicy.of(context.descriptor.method).has(.forwardedToLeader), !ReadConsistency.mayBeStale, let call = AuthorizedCall.current,
+    let policy = try RPCPolicy.of(context.descriptor.method)
+    guard policy.has(.forwardedForData), duties.activeDispatcher == nil else {
+      guard policy.has(.forwardedToLeader) else { return try await next(request, context) }
+      return try await forward(request, context, next)
+    }
+    let single = try await ServerRequest(stream: request)
+    let request = StreamingServerRequest(single: single)
+    guard store.view.concernsData(single.message) else { return try await next(request, context) }
+    return try await forward(request, context, next)
+  }
+
+  private func forward<Input: Sendable, Output: Sendable>(
+    _ request: StreamingServerRequest<Input>, _ context: ServerContext,
+    _ next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
+  ) async throws -> StreamingServerResponse<Output> {
+    guard !ReadConsistency.mayBeStale, let call = AuthorizedCall.current,
       let (leader, term) = try await leader(for: call), let own = credentials.value
     else { return try await next(request, context) }
     let metadata = try call.forwarding(by: own.identity)
@@ -100,6 +122,25 @@ package struct LeaderForwarding: ServerInterceptor {
       }
       // Only its words: the headers that came with it are of that connection, and would break the caller's.
       throw RPCError(WarrenError(error))
+    }
+  }
+}
+
+extension StoreView {
+  /// Whether the handler of this request asks the nodes about data. It does for a service that this view lacks.
+  fileprivate func concernsData(_ message: some Sendable) -> Bool {
+    func asks(_ specs: [Warren_V1_ServiceSpec]) -> Bool {
+      pathsToSurvey(for: specs.compactMap { try? ServiceSpec(wire: $0) }) != nil
+    }
+    switch message {
+    case let request as Warren_V1_CreateServiceRequest: return asks([request.spec])
+    case let request as Warren_V1_ApplyServicesRequest: return asks(request.changes.map(\.spec))
+    case let request as Warren_V1_UpdateServiceRequest where request.hasSpec: return asks([request.spec])
+    case let request as Warren_V1_UpdateServiceRequest:
+      return (try? findService(request.id)).map { pathsToSurvey(for: [$0.spec]) != nil } ?? true
+    case let request as Warren_V1_ChangeRolloutRequest:
+      return (try? findService(request.id)).map { pathsToSurvey(forRollbackOf: $0) != nil } ?? true
+    default: return true
     }
   }
 }

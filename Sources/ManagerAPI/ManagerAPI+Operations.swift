@@ -17,7 +17,7 @@ extension ManagerAPI {
     let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
       var seen: Set<String> = []
       return try request.names.filter { seen.insert($0).inserted }.map {
-        try transaction.startDeletion(ofStack: $0, withVolumes: request.volumes)
+        try transaction.startDeletion(ofStack: $0, withVolumes: request.volumes, skipsTrash: request.now)
       }
     }
     return .with { $0.operations = operations }

@@ -11,24 +11,30 @@ extension ManagerAPI {
     let spec = try ServiceSpec(wire: request.spec)
     try spec.validate()
     let id = newServiceID()
-    let made = try await store.update { transaction in
+    let survey = await survey(store.view.pathsToSurvey(for: [spec]))
+    let (made, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
-        return try transaction.service(of: record, id: record.objectID)
+        return (try transaction.service(of: record, id: record.objectID), [])
       }
       let service = try transaction.createService(id: id, spec: spec)
       try transaction.view.refuseStartCycle(of: service)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
-      return service
+      return (service, try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction))
     }
     let view = store.view
-    return .with { $0.service = Self.answer(view.service(made.id) ?? made, in: view) }
+    return .with {
+      $0.service = Self.answer(view.service(made.id) ?? made, in: view)
+      $0.findings = findings.map(\.wire)
+    }
   }
 
   package func updateService(request: Warren_V1_UpdateServiceRequest, context: ServerContext) async throws -> Warren_V1_UpdateServiceResponse {
     let change = try ServiceUpdate(request)
-    let (changed, previousReplicas) = try await store.update { transaction in
+    let known = try? store.view.findService(request.id)
+    let survey = await survey(known.flatMap { change.pathsToSurvey(for: $0, in: store.view) })
+    let (changed, previousReplicas, findings) = try await store.update { transaction in
       if let record = try transaction.outcome(of: "UpdateService", requestID: request.requestID) {
-        return (try transaction.service(of: record, id: record.objectID), record.previousReplicas)
+        return (try transaction.service(of: record, id: record.objectID), record.previousReplicas, [Finding]())
       }
       let old = try transaction.view.findService(request.id)
       let new = try change.apply(to: old, in: &transaction, now: store.now())
@@ -37,11 +43,13 @@ extension ManagerAPI {
       try transaction.view.refuseStartCycle(of: new)
       let previousReplicas = old.spec.mode.replicas
       try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
-      return (new, previousReplicas)
+      let plan = dataPlan(survey, localNode: request.localNodeID)
+      return (new, previousReplicas, try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction))
     }
     let view = store.view
     return .with {
       $0.service = Self.answer(view.service(changed.id) ?? changed, in: view)
+      $0.findings = findings.map(\.wire)
       if let previousReplicas { $0.previousReplicas = UInt32(clamping: previousReplicas) }
     }
   }
@@ -50,9 +58,12 @@ extension ManagerAPI {
     guard let action = request.action else {
       throw WarrenError(.invalidArgument, "no action is given; it has no default; give one of pause, resume, promote and roll_back_to")
     }
-    let changed = try await store.update { transaction in
+    let isRollback = if case .rollBackTo = action { true } else { false }
+    let known = isRollback ? try? store.view.findService(request.id) : nil
+    let survey = await survey(known.flatMap(store.view.pathsToSurvey(forRollbackOf:)))
+    let (changed, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "ChangeRollout", requestID: request.requestID) {
-        return try transaction.service(of: record, id: record.objectID)
+        return (try transaction.service(of: record, id: record.objectID), [])
       }
       var service = try transaction.view.findService(request.id)
       try service.requireChangeable()
@@ -68,10 +79,13 @@ extension ManagerAPI {
       }
       try transaction.put(service)
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
-      return service
+      return (service, isRollback ? try dataPlan(survey).apply(to: [service.id], in: &transaction) : [])
     }
     let view = store.view
-    return .with { $0.service = Self.answer(view.service(changed.id) ?? changed, in: view) }
+    return .with {
+      $0.service = Self.answer(view.service(changed.id) ?? changed, in: view)
+      $0.findings = findings.map(\.wire)
+    }
   }
 
   /// Marks the service; the orchestrator removes its tasks, then the service itself.

@@ -55,8 +55,10 @@ extension ManagerAPI {
   }
 
   private func preview(_ deploy: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
-    var transaction = StoreTransaction(base: try await currentView())
-    let outcome = try deploy.apply(to: &transaction, Deploy.Context(sealer: sealer, now: store.now(), isDryRun: true))
+    let survey = await survey(deploy.pathsToSurvey(in: try await currentView()))
+    var transaction = StoreTransaction(base: store.view)
+    let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
+    let outcome = try deploy.apply(to: &transaction, context)
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
     let findings = outcome.findings + placement.findings
     let view = transaction.view
@@ -64,8 +66,17 @@ extension ManagerAPI {
       $0.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
       $0.findings = findings.map(\.wire)
       $0.changes = findings.filter(\.isChange).map(\.text)
-      $0.warnings = findings.filter { [.missingExternal, .unplaceable].contains($0.kind) }.map(\.text)
+      $0.warnings = findings.filter(\.isWarningOfPreview).map(\.text)
       $0.volumes = placement.volumes.map(Self.answer)
+      $0.resolvedPaths = outcome.paths.map { path in
+        let record = placement.volumes.first { $0.id == path.record } ?? view.volume(path.record)
+        return .with {
+          $0.serviceName = path.service
+          $0.target = path.target
+          $0.subpath = path.subpath
+          if let record { $0.volume = Self.answer(record) }
+        }
+      }
     }
   }
 
@@ -79,13 +90,16 @@ extension ManagerAPI {
   private func commit(
     _ method: String, requestID: String, _ makeDeploy: (StoreView) throws -> Deploy
   ) async throws -> Committed {
-    try await store.update { transaction in
+    // A refusal comes from the transaction, which first looks whether the request is a repeated one.
+    let view = try await currentView()
+    let survey = await survey((try? makeDeploy(view))?.pathsToSurvey(in: view))
+    return try await store.update { transaction in
       if let record = try transaction.outcome(of: method, requestID: requestID) {
         let parts = record.objectID.split(separator: ";")
         let services = try (parts.first ?? "").split(separator: ",").map { try transaction.service(of: record, id: $0) }
         return Committed(services: services, operation: parts.dropFirst().first.map { OperationID(String($0)) })
       }
-      let context = Deploy.Context(sealer: sealer, now: store.now())
+      let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey)
       let outcome = try makeDeploy(transaction.view).apply(to: &transaction, context)
       let ids = outcome.services.map(\.rawValue).joined(separator: ",") + (outcome.operation.map { ";\($0)" } ?? "")
       // A deploy that changes nothing writes nothing.
@@ -103,5 +117,11 @@ extension ManagerAPI {
     deploy.secrets = []
     deploy.volumes = []
     return deploy.wire
+  }
+}
+
+extension Finding {
+  fileprivate var isWarningOfPreview: Bool {
+    [.missingExternal, .unplaceable].contains(kind) || isAboutData && severity == .warning
   }
 }

@@ -28,6 +28,7 @@ extension ManagerAPI {
     var volume = ClusterVolume(id: .random(), name: request.name, driver: request.driver.isEmpty ? "local" : request.driver)
     (volume.labels, volume.options) = (request.labels, VolumeOptions(request.options))
     if !request.nodeID.isEmpty { volume.nodeID = try Self.volumeNode(request.nodeID, in: try await currentView()) }
+    if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
     try volume.validate()
     let id = try await once("CreateVolume", request.requestID) { [volume] transaction in
       try transaction.create(volume)
@@ -38,65 +39,43 @@ extension ManagerAPI {
 
   package func getVolumeByName(request: Warren_V1_GetVolumeByNameRequest, context: ServerContext) async throws -> Warren_V1_GetVolumeByNameResponse {
     let view = try await currentView()
-    guard let volume = try? view.findVolume(request.name) else {
+    guard let volume = try view.volumeIfAny(request.name) else {
       let unknown = try await unknownVolume(request.name, withSizes: true)
       return .with { $0.volume = unknown }
     }
     let inventory = await inventory(of: [volume.nodeID.flatMap(view.node)].compactMap(\.self), data: volume.dataID, withSizes: true)
-    return .with { $0.volume = Self.answer(volume, view.volumeUsers(), inventory) }
+    return .with { $0.volume = Self.answer(volume, view.volumeKeepers(), inventory) }
   }
 
   package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws -> Warren_V1_ListVolumesResponse {
     let view = try await currentView()
+    if request.deleted { return try await listTrash(request, in: view) }
     let inventory = request.askNodes || request.sizes ? await inventory(of: Array(view.nodes), withSizes: request.sizes) : Inventory()
-    let users = view.volumeUsers()
-    let all = view.volumes.map { Self.answer($0, users, inventory) } + inventory.unknown(in: store.view)
+    let users = view.volumeKeepers()
+    let records = view.volumes.filter { request.paths || !$0.isPath }
+    let all = records.map { Self.answer($0, users, inventory) } + inventory.unknown(in: store.view)
     let (page, next) = try Pager(request.page).page(all, by: { "\($0.id)/\($0.nodeID)" }, wire: { $0 })
     return .with { ($0.volumes, $0.nextPageToken, $0.notes) = (page, next, inventory.notes.sorted()) }
   }
 
-  /// The record goes first. If the node then fails, its data is listed as unknown.
-  package func deleteVolume(request: Warren_V1_DeleteVolumeRequest, context: ServerContext) async throws -> Warren_V1_DeleteVolumeResponse {
-    let view = try await currentView()
-    if !request.requestID.isEmpty, view.request(Identifier(request.requestID)) != nil { return .init() }
-    guard (try? view.findVolume(request.id)) != nil else {
-      let unknown = try await unknownVolume(request.id)
-      try await copier.operations(on: NodeID(unknown.nodeID), for: unknown.name).deleteVolume(unknown.dataID)
-      return .init()
-    }
-    let removed = try await store.update { transaction -> ClusterVolume? in
-      if try transaction.outcome(of: "DeleteVolume", requestID: request.requestID) != nil { return nil }
-      let volume = try transaction.view.findVolume(request.id)
-      try transaction.delete(volume)
-      if let node = volume.nodeID, volume.hasData, !request.force, (try? copier.operations(on: node, for: volume.name)) == nil {
-        throw WarrenError(
-          .failedPrecondition,
-          "volume \(volume.name) is on node \(node), which cannot be reached; nothing was deleted; use --force to forget it and leave its data there")
-      }
-      try transaction.remember("DeleteVolume", requestID: request.requestID, object: volume.id.rawValue)
-      return volume
-    }
-    if let removed, let node = removed.nodeID, let operations = try? copier.operations(on: node, for: removed.name) {
-      try await operations.deleteVolume(removed.dataID)
-    }
-    return .init()
-  }
-
-  package func undeleteVolume(
-    request: Warren_V1_UndeleteVolumeRequest, context: ServerContext
-  ) async throws -> Warren_V1_UndeleteVolumeResponse {
-    throw WarrenError(.notFound, "the trash has no volume \(request.id.quoted); see: warren volume list --deleted")
-  }
-
   package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws -> Warren_V1_ReleaseVolumeResponse {
-    let id = try await once("ReleaseVolume", request.requestID) { transaction in
+    let record = try? await currentView().findVolume(request.id)
+    let survey = await survey(record.flatMap { $0.isPath ? [$0.path] : nil })
+    let (id, findings) = try await store.update { transaction -> (VolumeID, [Finding]) in
+      if let record = try transaction.outcome(of: "ReleaseVolume", requestID: request.requestID) {
+        return (VolumeID(record.objectID), [])
+      }
       let volume = try transaction.view.findVolume(request.id)
       try volume.requireUnlocked()
       guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
-      try transaction.repoint(volume, to: VolumeID.random().rawValue, on: nil, now: store.now())
-      return volume.id
+      try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
+      if volume.isPath { return (volume.id, try dataPlan(survey).release(volume, in: &transaction)) }
+      return (volume.id, try transaction.release(volume, now: store.now()))
     }
-    return .with { $0.volume = (try? answer(id)) ?? .with { $0.id = id.rawValue } }
+    return .with {
+      $0.volume = (try? answer(id)) ?? .with { $0.id = id.rawValue }
+      $0.findings = findings.map(\.wire)
+    }
   }
 
   package func adoptVolume(request: Warren_V1_AdoptVolumeRequest, context: ServerContext) async throws -> Warren_V1_AdoptVolumeResponse {
@@ -104,14 +83,9 @@ extension ManagerAPI {
       return try .with { $0.volume = try answer(VolumeID(record.objectID)) }
     }
     let unknown = try await unknownVolume(request.id)
-    let new = ClusterVolume(id: .random(), name: request.name.isEmpty ? unknown.name : request.name)
-    try new.validate()
-    let id = try await once("AdoptVolume", request.requestID) { transaction in
-      let volume = transaction.view.volume(named: new.name) ?? new
-      try volume.requireUnlocked()
-      try volume.requireOwnData(toBe: "given other data")
-      try transaction.repoint(volume, to: unknown.dataID, on: NodeID(unknown.nodeID), now: store.now())
-      return volume.id
+    let name = request.name.isEmpty ? unknown.name : request.name
+    let id = try await once("AdoptVolume", request.requestID) {
+      try $0.adopt(VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now())
     }
     return try .with { $0.volume = try answer(id) }
   }
@@ -125,7 +99,7 @@ extension ManagerAPI {
 
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
-    return Self.answer(try view.findVolume(id.rawValue), view.volumeUsers(), Inventory())
+    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), Inventory())
   }
 
   /// A transaction that a repeated request does not run again.
@@ -139,7 +113,7 @@ extension ManagerAPI {
   }
 
   /// By its id only: several may have one name.
-  private func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
+  func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
     let found = await inventory(of: Array(store.view.nodes), data: id, withSizes: withSizes).unknown(in: try await currentView())
     if found.count == 1, let volume = found.first { return volume }
     throw WarrenError(.notFound, "volume \(id.quoted) does not exist; an unknown volume is named by its id; see: warren volume list")
@@ -165,7 +139,9 @@ extension ManagerAPI {
   private static func answer(_ volume: ClusterVolume, _ users: [VolumeID: [String]], _ inventory: Inventory) -> Warren_V1_Volume {
     var answer = volume.wire
     (answer.options, answer.bindings, answer.services) = (volume.options.withoutPasswords.values, 0, users[volume.id] ?? [])
-    guard let copies = volume.nodeID.flatMap({ inventory.copies[$0] }), volume.options.isEmpty else { return answer }
+    guard let copies = volume.nodeID.flatMap({ inventory.copies[$0] }), volume.options.isEmpty, !volume.isPath else {
+      return answer
+    }
     let copy = copies.first { $0.dataID == volume.dataID }
     if let size = copy?.sizeBytes { answer.sizeBytes = size }
     answer.missing = copy == nil && volume.hasData

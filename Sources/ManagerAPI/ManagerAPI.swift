@@ -71,6 +71,17 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     return store.view
   }
 
+  /// Asks the nodes, which only the leader can.
+  /// - Parameter paths: nil asks nothing.
+  func survey(_ paths: Set<String>?) async -> DataSurvey {
+    guard let paths else { return DataSurvey() }
+    return await copier.survey(paths: paths, in: store.view)
+  }
+
+  func dataPlan(_ survey: DataSurvey, localNode: String = "") -> DataPlan {
+    DataPlan(survey: survey, localNode: localNode.isEmpty ? nil : NodeID(localNode), now: store.now())
+  }
+
   /// The node that a task's logs or shell are asked of.
   func operations(on node: NodeID, for purpose: String) throws(WarrenError) -> any NodeOperations {
     if node == identity.node, let localNode { return localNode }

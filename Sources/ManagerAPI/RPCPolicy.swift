@@ -7,6 +7,8 @@ struct RPCPolicy: Sendable {
     /// Needs worker sessions or the leader's view of its peers, so a follower forwards it. Other calls are served
     /// where they arrive: Raft carries their reads and writes to the leader.
     case forwardedToLeader
+    /// Forwarded only if it concerns data, about which the leader asks the nodes.
+    case forwardedForData
     /// Runs on its connection's event loop, because a thread hop would take as long as its work.
     case runsInline
     /// Open to a node whose certificate still has its previous role.
@@ -45,17 +47,17 @@ struct RPCPolicy: Sendable {
     "RemoveNode": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
     "ChangeNodeRole": RPCPolicy(.admins, .forwardedToLeader),
 
-    "CreateService": RPCPolicy(.admins, .runsInline),
-    "UpdateService": RPCPolicy(.admins, .runsInline),
+    "CreateService": RPCPolicy(.admins, .runsInline, .forwardedForData),
+    "UpdateService": RPCPolicy(.admins, .runsInline, .forwardedForData),
     "DeleteService": RPCPolicy(.admins, .runsInline),
-    "ChangeRollout": RPCPolicy(.admins),
-    "ApplyServices": RPCPolicy(.admins),
+    "ChangeRollout": RPCPolicy(.admins, .forwardedForData),
+    "ApplyServices": RPCPolicy(.admins, .forwardedForData),
     "GetService": RPCPolicy(.adminsAndManagers),
     "ListServices": RPCPolicy(.adminsAndManagers),
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),
 
     "GetStack": RPCPolicy(.admins),
-    "RollBackStack": RPCPolicy(.admins),
+    "RollBackStack": RPCPolicy(.admins, .forwardedToLeader),
     "DeleteStacks": RPCPolicy(.admins),
     "StartVolumeMove": RPCPolicy(.admins),
     "StartDrain": RPCPolicy(.admins),
@@ -93,7 +95,7 @@ struct RPCPolicy: Sendable {
     "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
     "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ListVolumes": RPCPolicy(.admins, .forwardedToLeader),
-    "ReleaseVolume": RPCPolicy(.admins),
+    "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader),
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader),
     "MoveVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ExportVolume": RPCPolicy(.admins, .forwardedToLeader),

@@ -86,7 +86,9 @@ package final class LeaderDuties: Service {
       group.addTask { [store, logger] in
         // This also waits until the view has all that earlier leaders committed.
         await store.unlockVolumes { $0.term != leadership.term }
+        async let upkeep: Void = DataUpkeep(context: context, logger: logger).run()
         await OperationRunner(context: context, logger: logger).run()
+        await upkeep
       }
     }
     current.withLockedValue { if $0 === dispatcher { $0 = nil } }

@@ -89,7 +89,7 @@ struct OperationRunner: Sendable {
   }
 
   private func cleanUpStack(_ id: OperationID) async throws {
-    let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected)
+    let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected, now: context.store.now)
     while true {
       try Task.checkCancellation()
       let changes = context.store.watch { $0.changes.contains(where: \.mayFreeResources) }.changes
@@ -110,19 +110,22 @@ extension OperationContext {
     while let location = store.view.operation(id)?.garbage.first {
       while isReconnecting(location.node) { try await pause() }
       // An administrator may have adopted it meanwhile.
-      var isLeft = false
-      if !store.view.knows(data: location.dataID, on: location.node) { isLeft = await !nodes.delete(location) }
+      let isKnown = store.view.knows(data: location.dataID, on: location.node)
+      let result = isKnown ? .gone : await nodes.dispose(of: location, in: store.view)
       try Task.checkCancellation()
       try await update { transaction in
         guard var operation = transaction.view.operation(id) else { return }
         operation.garbage.removeAll { $0 == location }
-        if isLeft {
+        let volume = ObjectName(.volume, location.volume)
+        if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
+          operation.findings[index].text += "; for 7 days 'warren volume undelete \(location.volume)' brings it back"
+        }
+        if case .left = result {
           let advice =
             transaction.view.node(location.node) == nil
             ? "it is volumes/\(location.dataID) in that machine's data directory"
-            : "if 'warren volume list' shows it as unknown, run: warren volume delete \(location.dataID)"
+            : "if 'warren volume list' shows it as unknown, run: warren volume delete --now \(location.dataID)"
           let text = "node \(location.node) may still have a copy of volume \(location.volume); \(advice)"
-          let volume = ObjectName(.volume, location.volume)
           operation.findings.append(Finding(.dataLeft, volume, on: location.node, text: text))
         }
         try transaction.put(operation)

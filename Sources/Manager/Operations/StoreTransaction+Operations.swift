@@ -6,11 +6,14 @@ extension StoreTransaction {
   /// Finished operations stay, so that a client that was away can read their result.
   static let mostFinishedOperations = 50
 
-  package mutating func startDeletion(ofStack name: String, withVolumes: Bool) throws -> OperationID {
+  package mutating func startDeletion(
+    ofStack name: String, withVolumes: Bool, skipsTrash: Bool = false
+  ) throws -> OperationID {
     try FeatureLevel.operations.require(ofManagersAmong: view.nodes)
     if var running = view.unfinishedOperation(.deleteStack, of: name) {
       if withVolumes, !running.deletesVolumes {
         running.deletesVolumes = true
+        running.skipsTrash = skipsTrash
         // It may have passed the volumes already.
         running.findings.removeAll { $0.object.kind == .volume }
         running.step = .waiting
@@ -24,6 +27,7 @@ extension StoreTransaction {
     try put(stack)
     var operation = ClusterOperation(id: .random(), kind: .deleteStack, subject: name)
     operation.deletesVolumes = withVolumes
+    operation.skipsTrash = skipsTrash
     return try start(operation)
   }
 

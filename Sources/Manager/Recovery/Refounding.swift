@@ -80,9 +80,17 @@ package struct Refounding: Sendable, Equatable {
       }
       cluster.restoration = Cluster.Restoration(from: min(backup, earlier?.from ?? backup), at: now)
     }
+    cluster.verifiesData = !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
     cluster.meta.version = view.index
     view.set(cluster)
     endOperations(in: &view)
+    // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
+    for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
+      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty else { continue }
+      task.awaitsVerification = true
+      task.meta.version = view.index
+      view.set(task)
+    }
     // It may have been placed since. If it were placed elsewhere now, its real node's reports would all be refused.
     for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
     // Nobody is left who could say that they have stopped.

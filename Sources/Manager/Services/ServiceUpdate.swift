@@ -17,6 +17,7 @@ package struct ServiceUpdate: Sendable {
   /// Whether tasks are replaced though their template be the same.
   private let isForced: Bool
   private var renewsAnonymousVolumes = false
+  private var disposal = ClusterVolume.Disposal.trash
   private var releasesPins = false
   /// From a file, in which order and spelling mean nothing.
   private var isDeclared = false
@@ -36,6 +37,7 @@ package struct ServiceUpdate: Sendable {
     version = request.version == 0 ? nil : request.version
     isForced = request.force || request.renewAnonymousVolumes
     (renewsAnonymousVolumes, releasesPins) = (request.renewAnonymousVolumes, request.releasePins)
+    if request.now { disposal = .delete }
     switch (request.hasReplicas, request.hasSpec) {
     case (true, false):
       try ServiceSpec.validate(mode: .replicated(replicas: Int(request.replicas)))
@@ -47,6 +49,12 @@ package struct ServiceUpdate: Sendable {
     case (true, true): throw WarrenError(.invalidArgument, "both replicas and a spec are given; they may disagree; give one of the two")
     case (false, false): throw WarrenError(.invalidArgument, "nothing to change is given; neither replicas nor a spec; give one of the two")
     }
+  }
+
+  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  package func pathsToSurvey(for service: ClusterService, in view: StoreView) -> Set<String>? {
+    guard case .spec(let spec) = change else { return view.pathsToSurvey(for: [service.spec]) }
+    return view.pathsToSurvey(for: [spec])
   }
 
   /// The service as it becomes.
@@ -87,9 +95,8 @@ package struct ServiceUpdate: Sendable {
         new.update(to: template, force: isForced, at: now)
       }
     }
-    if renewsAnonymousVolumes { try transaction.renewAnonymousVolumes(of: old.id) }
+    if renewsAnonymousVolumes { try transaction.renewAnonymousVolumes(of: old, disposal: disposal) }
     if releasesPins { try transaction.releasePins(of: &new, now: now) }
-    if new.spec != old.spec { try transaction.view.checkVolumes(of: new) }
     return new
   }
 

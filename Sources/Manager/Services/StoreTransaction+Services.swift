@@ -9,7 +9,6 @@ extension StoreTransaction {
     var service = try newService(id: id, spec: spec)
     try bindNetworks(of: service.spec.task, service: id)
     service.spec.task = try bindSecrets(of: service.spec.task)
-    try view.checkVolumes(of: service)
     try put(service)
     return service
   }

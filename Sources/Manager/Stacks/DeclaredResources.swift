@@ -13,6 +13,10 @@ struct DeclaredResources: Sendable {
 
   var networks: [ClusterNetwork] = []
   var volumes: [ClusterVolume] = []
+  /// The volumes whose name was made from the stack's and a key.
+  var derivedVolumeNames: Set<String> = []
+  /// The names of the records of its relative paths.
+  var copies: [String] = []
   var secrets: [Secret] = []
   /// Stored secrets that return to one of their earlier versions.
   var restoredSecrets: [ClusterSecret] = []
@@ -21,8 +25,32 @@ struct DeclaredResources: Sendable {
   /// All but the external ones, in lower case.
   var ownNames: Set<ObjectName> {
     let secrets = (secrets.map(\.secret) + restoredSecrets).map { ObjectName($0.kind, $0.name) }
-    let others = networks.map { ObjectName(.network, $0.name) } + volumes.map { ObjectName(.volume, $0.name) }
+    let volumes = (volumes.map(\.name) + copies).map { ObjectName(.volume, $0) }
+    let others = networks.map { ObjectName(.network, $0.name) } + volumes
     return Set((secrets + others).map(\.lowercased))
+  }
+
+  /// Warns of a volume that another stack has made, as Compose does.
+  /// - Throws: `alreadyExists` when only chance made the names equal, unless the stack has used the volume before.
+  func checkOwners(forStack stack: String, in view: StoreView) throws(WarrenError) -> [Finding] {
+    var findings: [Finding] = []
+    for declared in volumes {
+      guard let volume = view.volume(named: declared.name), let owner = volume.labels[ServiceSpec.stackLabel],
+        owner != stack
+      else { continue }
+      let wasUsed =
+        volume.lastUsers.contains { $0.stack == stack }
+        || view.resources(usedBy: view.services(ofStack: stack).map(\.spec)).contains(ObjectName(.volume, volume.name))
+      if derivedVolumeNames.contains(declared.name), !wasUsed {
+        throw WarrenError(
+          .alreadyExists,
+          "volume \(volume.name) belongs to stack \(owner), and stack \(stack) would get the same name for its own; "
+            + "nothing was changed; rename the volume or the stack, or share it with 'external: true'")
+      }
+      let text = "volume \(volume.name) was created by stack \(owner), and \(stack) shares its data"
+      findings.append(volume.finding(.dataShared, "\(text); if that is meant, use 'external: true'"))
+    }
+    return findings
   }
 
   func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {

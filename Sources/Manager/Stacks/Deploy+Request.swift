@@ -26,8 +26,11 @@ extension Deploy {
         throw WarrenError(
           .invalidArgument, "service \(spec.name) is given twice; it can be only one of them; leave one out")
       }
-      services.append(Service(spec: spec, version: change.version, newID: newID(), position: change.position))
+      var service = Service(spec: spec, version: change.version, newID: newID(), position: change.position)
+      for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }
+      services.append(service)
     }
+    localNode = request.localNodeID.isEmpty ? nil : NodeID(request.localNodeID)
     resources = try DeclaredResources(request)
     ignoredServices = Set(request.inactiveServices.map { $0.lowercased() })
     try setStack(from: request)
@@ -40,6 +43,7 @@ extension Deploy {
       let labels = Set(services.map(\.spec.stack))
       stack = prunes ? request.pruneStack : labels.count == 1 ? services.first?.spec.stack : nil
       pruning = prunes ? .services : .nothing
+      isFromOldClient = stack != nil
       return
     }
     if let other = services.first(where: { $0.spec.stack != request.stack }) {
@@ -51,6 +55,24 @@ extension Deploy {
       throw .invalid("stack and prune_stack differ", "a deploy prunes only its own stack", "give both the same name")
     }
     stack = request.stack
+    let explicit = Set(request.explicitVolumeNames)
+    resources.derivedVolumeNames = Set(resources.volumes.map(\.name)).subtracting(explicit)
     pruning = prunes ? .members : .nothing
+  }
+}
+
+extension RelativeMount {
+  fileprivate init(_ wire: Warren_V1_RelativeMount, of spec: ServiceSpec) throws(WarrenError) {
+    let origin = ClusterVolume.Origin(wire: wire.origin)
+    let isRelative = origin.path.hasPrefix(".") && origin.path.utf8.count <= 4096 && !origin.path.contains("\0")
+    guard isRelative, spec.task.container.mounts.contains(where: { $0.target == wire.target && $0.kind == .bind }) else {
+      throw .invalid(
+        "the relative mount at \(wire.target.quoted) of service \(spec.name) is not valid",
+        "it needs a bind mount with that target, and a path that begins with a dot", "correct the request")
+    }
+    self.init(target: wire.target, origin: origin)
+    isFile = wire.file
+    hasContent = wire.hasContent_p
+    usesLocal = wire.useLocal
   }
 }

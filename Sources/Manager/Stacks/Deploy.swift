@@ -7,10 +7,12 @@ package struct Deploy: Sendable {
   package struct Context: Sendable {
     let sealer: SecretSealer
     let now: Timestamp
+    let survey: DataSurvey
     let isDryRun: Bool
 
-    package init(sealer: SecretSealer, now: Timestamp, isDryRun: Bool = false) {
+    package init(sealer: SecretSealer, now: Timestamp, survey: DataSurvey = DataSurvey(), isDryRun: Bool = false) {
       self.sealer = sealer
+      self.survey = survey
       self.now = now
       self.isDryRun = isDryRun
     }
@@ -23,17 +25,19 @@ package struct Deploy: Sendable {
     package var findings: [Finding] = []
     /// Deletes what was pruned, once no task uses it.
     package var operation: OperationID?
+    package var paths: [ResolvedPath] = []
 
     package init() {}
   }
 
   struct Service {
-    let spec: ServiceSpec
+    var spec: ServiceSpec
     /// What the change was decided on; 0 means that there was no service of this name.
     let version: UInt64
     /// Should it have to be created.
     let newID: ServiceID
     var position = ""
+    var relativeMounts: [RelativeMount] = []
   }
 
   enum Pruning {
@@ -56,19 +60,57 @@ package struct Deploy: Sendable {
   var rolloutKind = Rollout.Kind.update
   /// What a rollback leaves as it is.
   var remarks: [Finding] = []
+  /// The node on the client's machine.
+  var localNode: NodeID?
+  /// A client of 0.2.0 has resolved its relative paths itself.
+  var isFromOldClient = false
+
+  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  package func pathsToSurvey(in view: StoreView) -> Set<String>? {
+    view.pathsToSurvey(for: services.map(\.spec))?.union(resources.volumes.compactMap(\.hostPath))
+  }
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
+    let local = localNode.flatMap(transaction.view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+    let plan = DataPlan(survey: context.survey, localNode: local, now: context.now)
+    for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
+      if !service.spec.task.container.mounts.isEmpty { try transaction.adoptData(of: service.id) }
+    }
+    var deploy = self
+    var relative = RelativePaths(plan: plan)
+    if services.contains(where: { !$0.relativeMounts.isEmpty }) {
+      try FeatureLevel.dataRecords.require(ofManagersAmong: transaction.view.nodes)
+      try relative.resolve(&deploy.services, in: &transaction)
+    }
+    deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
+    var outcome = try deploy.applyResolved(to: &transaction, plan, context)
+    // The finding about a relative path says all that the one about its mount would.
+    let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
+    outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
+    outcome.findings += relative.findings
+    outcome.paths = relative.resolved
+    return outcome
+  }
+
+  private func applyResolved(
+    to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
+  ) throws -> Outcome {
     // While a manager is too old for stored stacks, a stack is only its label.
     let isStored = transaction.view.supports(.operations)
     if let stack, isStored { try transaction.prepareDeploy(ofStack: stack) }
     var outcome = Outcome()
     if let stack, isStored, restores == nil { try transaction.reclaim(resources.ownNames, forStack: stack) }
-    outcome.findings = try remarks + resources.apply(to: &transaction, context)
+    if let stack { outcome.findings = try resources.checkOwners(forStack: stack, in: transaction.view) }
+    outcome.findings += try remarks + resources.apply(to: &transaction, context)
     let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
     let undeclared = undeclaredServices(in: transaction.view)
     for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
     let before = transaction.view
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
+    outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
+    if isFromOldClient, transaction.view.supports(.dataRecords) {
+      for service in services { try transaction.markRelativePaths(of: service.spec) }
+    }
     for service in outcome.services.compactMap(transaction.view.service) {
       try transaction.view.refuseStartCycle(of: service)
     }

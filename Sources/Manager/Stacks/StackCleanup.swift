@@ -22,6 +22,7 @@ struct StackCleanup {
 
   let id: OperationID
   let isConnected: (NodeID) -> Bool
+  let now: () -> Timestamp
 
   func advance(in transaction: inout StoreTransaction) throws -> Progress {
     var operation = try transaction.view.findOperation(id.rawValue)
@@ -120,11 +121,17 @@ struct StackCleanup {
   ) throws -> Progress? {
     let view = transaction.view
     let named = members.filter { $0.kind == .volume }.compactMap { view.volume(named: $0.name) }
-    let anonymous = view.volumes.filter { $0.owner.map { operation.services.contains($0.serviceID) } ?? false }
-    let volumes = Set(named + anonymous).sorted { $0.name < $1.name }
+    let unnamed = view.volumes.filter { volume in
+      let wasUsed = volume.lastUsers.contains { $0.stack == operation.subject }
+      if let owner = volume.owner { return operation.services.contains(owner.serviceID) || wasUsed }
+      return volume.isPath && volume.hasData && wasUsed
+    }
+    let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
-      operation.deletesVolumes && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
+      // As under Compose, the files of a path are the user's, also where a volume holds them.
+      operation.deletesVolumes && !volume.isPath && volume.origin == nil
+        && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
     }
     if unwanted.contains(where: { $0.transfer != nil || users[$0.id] != nil }) { return .waitsForStore }
     let unreachable = unwanted.filter { $0.hasData && $0.nodeID.map(isConnected) == false }
@@ -134,8 +141,9 @@ struct StackCleanup {
         operation.findings.append(volume.keptFinding)
         continue
       }
-      try transaction.remove(volume)
-      if let location = volume.location, volume.hasData || isConnected(location.node) {
+      try transaction.discard(volume, now: now())
+      let location = volume.location(toTrash: !operation.skipsTrash && view.supports(.dataRecords), now: now())
+      if let location, volume.hasData || isConnected(location.node) {
         operation.garbage.append(location)
       }
       let text = "\(volume.placeText) was deleted"

@@ -85,12 +85,6 @@ extension ClusterStack {
   }
 }
 
-extension ClusterVolume {
-  /// `volume pgdata on node n1`.
-  var placeText: String { "volume \(name)" + (nodeID.map { " on node \($0)" } ?? "") }
-  var keptFinding: Finding { Finding(.kept, ObjectName(.volume, name), on: nodeID, text: "\(placeText) is kept") }
-}
-
 extension TaskSpec {
   var withoutSecretVersions: TaskSpec {
     var task = self

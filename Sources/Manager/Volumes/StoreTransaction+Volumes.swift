@@ -3,6 +3,8 @@ package import ClusterStore
 import Orchestration
 
 extension StoreTransaction {
+  private static let mostDiscards = 256
+
   /// - Throws: `alreadyExists` when the name is taken.
   package mutating func create(_ volume: ClusterVolume) throws {
     if view.volume(named: volume.name) != nil {
@@ -11,9 +13,9 @@ extension StoreTransaction {
     try put(volume)
   }
 
-  /// Removes the record. The data is its node's to delete afterwards.
+  /// Removes the record. The data is its node's to dispose of afterwards.
   /// - Throws: `failedPrecondition` naming the services that use it.
-  package mutating func delete(_ volume: ClusterVolume) throws {
+  package mutating func delete(_ volume: ClusterVolume, now: Timestamp) throws {
     try volume.requireUnlocked()
     if let users = view.volumeUsers()[volume.id] {
       throw WarrenError(
@@ -21,7 +23,60 @@ extension StoreTransaction {
         "volume \(volume.name) is in use by \(users.count == 1 ? "service" : "services") \(users.joined(separator: ", ")); "
           + "nothing was deleted; delete the service, or remove the mount with 'warren service update --mount-rm'")
     }
+    try discard(volume, now: now)
+  }
+
+  mutating func discard(_ volume: ClusterVolume, now: Timestamp) throws {
     try remove(volume)
+    try noteDiscard(of: volume, now: now)
+  }
+
+  /// Gives up the volume's data, so that its next task starts on any node with an empty directory.
+  package mutating func release(_ volume: ClusterVolume, now: Timestamp) throws -> [Finding] {
+    try repoint(volume, to: VolumeID.random().rawValue, on: nil, now: now)
+    try noteDiscard(of: volume, now: now)
+    guard volume.hasData, volume.options.isEmpty else { return [] }
+    let advice = "to get it back while that node is in the cluster: warren volume adopt \(volume.dataID)"
+    return [volume.finding(.dataLeftBehind, "the data of \(volume.placeText) is left behind; \(advice)")]
+  }
+
+  /// Makes a directory that no record names the data of the volume with this name.
+  package mutating func adopt(_ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp) throws -> VolumeID {
+    var volume = view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
+    try volume.requireUnlocked()
+    try volume.requireOwnData(toBe: "given other data")
+    if volume.meta.version == 0, name == copy.name {
+      volume.labels = copy.labels
+      volume.owner = copy.owner
+      volume.origin = copy.origin
+    }
+    try volume.validate()
+    volume.owner?.isSuperseded = false
+    volume.owner?.isRenewed = false
+    volume.disposal = nil
+    try makeCurrent(volume, data: copy.dataID, on: node, now: now)
+    return volume.id
+  }
+
+  /// Keeps a later deploy from taking a directory of that name, if one stays on a disk, for lost data.
+  private mutating func noteDiscard(of volume: ClusterVolume, now: Timestamp) throws {
+    guard var cluster = view.cluster, volume.name != volume.path, view.supports(.dataRecords) else { return }
+    cluster.discardedVolumes[volume.name.lowercased()] = max(now, volume.usedAt ?? now)
+    let surplus = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.dropFirst(Self.mostDiscards)
+    for (name, _) in surplus { cluster.discardedVolumes[name] = nil }
+    try put(cluster)
+  }
+
+  /// Makes a directory the volume's data. If the volume is anonymous, it becomes the one that its slot mounts.
+  mutating func makeCurrent(_ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp) throws {
+    try repoint(volume, to: data, on: node, now: now)
+    guard let owner = volume.owner else { return }
+    for var other in view.volumes where other.id != volume.id && other.owner?.isCurrent == true {
+      guard other.owner?.isSameMount(as: owner) == true, owner.slot > 0 || other.nodeID == node else { continue }
+      try stopUsers(of: [other], now: now)
+      other.owner?.isSuperseded = true
+      try put(other)
+    }
   }
 
   /// Points the volume at another directory, and replaces the tasks that have the old one. That stays on its disk.
@@ -44,23 +99,25 @@ extension StoreTransaction {
   /// The planner replaces them.
   mutating func stopUsers(of volumes: [ClusterVolume], now: Timestamp) throws { try stop(view.tasks(using: volumes), now: now) }
 
-  private mutating func stop(_ tasks: [ClusterTask], now: Timestamp) throws {
+  mutating func stop(_ tasks: [ClusterTask], now: Timestamp) throws {
     for var task in tasks where task.desiredState == .running {
       (task.desiredState, task.retiredAt) = (.shutdown, now)
       try put(task)
     }
   }
 
-  package mutating func renewAnonymousVolumes(of service: ServiceID) throws {
-    for var volume in view.volumes where volume.owner?.serviceID == service && volume.owner?.isRenewed == false {
+  /// - Parameter disposal: of the old ones, once their tasks have stopped.
+  package mutating func renewAnonymousVolumes(of service: ClusterService, disposal: ClusterVolume.Disposal) throws {
+    for var volume in view.volumes where volume.owner?.isOf(service) == true && volume.owner?.isRenewed == false {
       volume.owner?.isRenewed = true
+      if view.supports(.dataRecords) { volume.disposal = disposal }
       try put(volume)
     }
   }
 
   /// Lets the slots whose node is down, draining or removed start elsewhere. The caller stores the service.
   package mutating func releasePins(of service: inout ClusterService, now: Timestamp) throws {
-    let lost = service.pins.filter { view.node($0.value).map { $0.state != .ready || $0.availability != .active } ?? true }
+    let lost = service.pins.filter { view.isLost($0.value) }
     for slot in lost.keys { service.pins[slot] = nil }
     try stop(view.tasks(ofService: service.id).filter { lost[$0.slot] != nil && $0.isPlaced && !$0.status.state.isTerminal }, now: now)
   }
@@ -76,9 +133,22 @@ extension ClusterVolume {
   /// - Parameter action: `moved`.
   /// - Throws: `failedPrecondition` for a volume whose options name something to mount.
   package func requireOwnData(toBe action: String) throws(WarrenError) {
+    if isPath {
+      throw WarrenError(
+        .failedPrecondition, "\(placeText) cannot be \(action); it is a path, whose files Warren does not keep; use it directly")
+    }
     if options.isEmpty { return }
     throw WarrenError(
       .failedPrecondition,
       "volume \(name) cannot be \(action); it is a mount of type \(options.type), whose data Warren does not keep; use that directly")
+  }
+}
+
+extension ClusterVolume.Owner {
+  /// By name, so that a service which is deleted and created again gets its anonymous volumes back.
+  func isOf(_ service: ClusterService) -> Bool { serviceName.lowercased() == service.spec.name.lowercased() }
+
+  func isSameMount(as other: Self) -> Bool {
+    serviceName.lowercased() == other.serviceName.lowercased() && slot == other.slot && target == other.target
   }
 }

@@ -3,10 +3,24 @@ package import ClusterStore
 import Orchestration
 
 extension StoreView {
-  /// By name or id.
+  /// By name or id. A path is also found as `/srv/db`, `NODE:/srv/db` or `./data`, if only one record fits.
   package func findVolume(_ text: String) throws(WarrenError) -> ClusterVolume {
     if let volume = volume(named: text) ?? volume(VolumeID(text)) { return volume }
-    throw WarrenError(.notFound, "volume \(text.quoted) does not exist; see: warren volume list")
+    let found = volumes.filter { volume in
+      volume.isPath && [volume.path, "\(volume.nodeID ?? ""):\(volume.path)"].contains(text)
+        || volume.origin?.path == text && !text.isEmpty
+    }
+    if found.count == 1, let volume = found.first { return volume }
+    let problem = found.isEmpty ? "does not exist" : "names \(found.count) records; use the id of one"
+    throw WarrenError(found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
+  }
+
+  /// Nil where `findVolume` finds none.
+  package func volumeIfAny(_ text: String) throws(WarrenError) -> ClusterVolume? {
+    do { return try findVolume(text) } catch {
+      if error.code == .notFound { return nil }
+      throw error
+    }
   }
 
   /// The tasks that have one of these volumes and have not ended.
@@ -23,12 +37,41 @@ extension StoreView {
       for id in task.volumeIDs { users[id, default: []].insert(task.serviceName) }
     }
     for volume in volumes {
-      if let owner = volume.owner, owner.isCurrent, service(owner.serviceID) != nil { users[volume.id, default: []].insert(owner.serviceName) }
+      if let owner = volume.owner, owner.isCurrent, let service = service(named: owner.serviceName) {
+        users[volume.id, default: []].insert(service.spec.name)
+      }
+      for service in volume.isPath ? volume.lastUsers.compactMap({ service(named: $0.service) }) : [] {
+        guard service.spec.task.container.mounts.contains(where: { $0.dataPath == volume.path }) else { continue }
+        users[volume.id, default: []].insert(service.spec.name)
+      }
     }
     for service in services where !service.volumeSources.isEmpty {
       for volume in names(usedBy: service).compactMap({ volume(named: $0) }) { users[volume.id, default: []].insert(service.spec.name) }
     }
     return users.mapValues { $0.sorted() }
+  }
+
+  /// `volumeUsers`, and the services that may need a volume again, which keeps it from being pruned: one of a slot
+  /// that is scaled away, or an anonymous one that a failover has left behind.
+  package func volumeKeepers() -> [VolumeID: [String]] {
+    var keepers = volumeUsers()
+    let templated = services.filter { $0.spec.mode != .global && $0.volumeSources.contains { $0.contains("{") } }
+    for volume in volumes where !volume.isPath {
+      let slots = volume.name.split { !$0.isASCII || !$0.isNumber }.flatMap(Self.numbers)
+      var names = templated.filter { service in
+        slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
+      }.map(\.spec.name)
+      if let owner = volume.owner, !owner.isRenewed, let service = service(named: owner.serviceName) {
+        names.append(service.spec.name)
+      }
+      if !names.isEmpty { keepers[volume.id] = Set(names + (keepers[volume.id] ?? [])).sorted() }
+    }
+    return keepers
+  }
+
+  /// The slots that these digits may end with, since a template's own text may end with a digit.
+  private static func numbers(in digits: Substring) -> [Int] {
+    (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
   }
 
   private func names(usedBy service: ClusterService) -> [String] {
@@ -45,15 +88,16 @@ extension StoreView {
 
   /// - Throws: `failedPrecondition` when the service's volumes pull one of its slots to two nodes.
   package func checkVolumes(of service: ClusterService) throws(WarrenError) {
-    let task = service.spec.task
-    guard let replicas = service.spec.mode.replicas, replicas > 0, !task.namedVolumes.isEmpty else { return }
+    guard let replicas = service.spec.mode.replicas, replicas > 0, !service.spec.task.container.mounts.isEmpty else {
+      return
+    }
+    let resolver = MountResolver(self)
     for slot in 1...replicas {
-      let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
-      let volumes = task.namedVolumes.compactMap { template.resolve($0.source).flatMap(volume(named:)) }
-      guard case .conflict(let reason) = VolumeHome(volumes: volumes, pin: task.pinsSlots ? service.pins[slot] : nil) else { continue }
+      guard case .conflict(let reason) = resolver.home(of: service, slot: slot) else { continue }
       throw WarrenError(
         .failedPrecondition,
-        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; bring them together with 'warren volume move'")
+        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
+          + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
     }
   }
 
@@ -73,6 +117,21 @@ extension StoreView {
 
   /// The volumes that a worker's report changes: those that have data now, and anonymous ones that its node has made.
   func volumes(after report: TaskStatus, of task: ClusterTask) -> [ClusterVolume] {
+    volumesMounted(report, of: task) + pathsMounted(report, of: task)
+  }
+
+  /// A worker of 0.2.0 says nothing of paths, but a container that runs has them.
+  private func pathsMounted(_ report: TaskStatus, of task: ClusterTask) -> [ClusterVolume] {
+    guard report.hasMountedVolumes || [.running, .complete].contains(report.state) else { return [] }
+    return Set(task.paths.compactMap { binding in volume(binding.volumeID).flatMap { $0.dataID == binding.dataID ? $0 : nil } })
+      .filter { !$0.hasData }.map { record in
+        var record = record
+        record.hasData = true
+        return record
+      }
+  }
+
+  private func volumesMounted(_ report: TaskStatus, of task: ClusterTask) -> [ClusterVolume] {
     guard report.hasMountedVolumes, !task.status.hasMountedVolumes || task.status.state != report.state,
       (try? FeatureLevel.volumes.require(ofManagersAmong: nodes)) != nil
     else { return [] }
@@ -83,10 +142,10 @@ extension StoreView {
       let isNew = stored == nil && binding.isAnonymous && !task.status.hasMountedVolumes && volume(named: binding.name) == nil
       guard var own = isNew ? task.newAnonymousVolume(at: binding.target) : stored, own.dataID == binding.dataID else { continue }
       own.hasData = true
+      if isNew, let service = service(task.serviceID) { own.addUser(ClusterVolume.User(service.spec)) }
       if binding.isAnonymous, task.slot > 0, isNew || isSlots && own.owner?.isSuperseded == true {
-        let others = volumes.filter {
-          $0.id != own.id && $0.owner?.isCurrent == true && $0.owner?.serviceID == task.serviceID
-            && $0.owner?.slot == task.slot && $0.owner?.target == binding.target
+        let others = volumes.filter { other in
+          other.id != own.id && other.owner?.isCurrent == true && own.owner.map { other.owner?.isSameMount(as: $0) } == true
         }
         own.owner?.isSuperseded = !isSlots && !others.isEmpty
         for var other in others where isSlots {
@@ -101,5 +160,7 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  fileprivate var volumeIDs: [VolumeID] { volumes.map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id } }
+  fileprivate var volumeIDs: [VolumeID] {
+    (volumes + paths).map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id }
+  }
 }

@@ -71,13 +71,6 @@ package struct VolumeCopier: Sendable {
     }
     return true
   }
-
-  /// - Returns: false when the directory may still be there.
-  @discardableResult
-  package func delete(_ location: DataLocation) async -> Bool {
-    guard let node = reach(location.node) else { return false }
-    return (try? await withDeadline(.seconds(30)) { try await node.deleteVolume(location.dataID) }) != nil
-  }
 }
 
 extension WarrenError {

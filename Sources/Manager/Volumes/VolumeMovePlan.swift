@@ -12,6 +12,7 @@ package struct VolumeMovePlan: Sendable {
   /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
   package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
     func refusal(_ reason: String) -> WarrenError { WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)") }
+    if volume.isPath { try volume.requireOwnData(toBe: "moved") }
     let group = VolumeTies(services: view.services, volumes: view.volumes).group(of: [volume.name])
     // A volume on another node is there because it was never used with this one.
     let tied = group.names.compactMap(view.volume(named:)).filter { $0.nodeID == volume.nodeID }
@@ -26,6 +27,12 @@ package struct VolumeMovePlan: Sendable {
     for user in group.users where user.service.spec.task.pinsSlots {
       guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else { continue }
       throw refusal("\(user.displayName) also writes to \(bind.source) of its node; make that a volume first")
+    }
+    let paths = PathRecords(view.volumes)
+    for user in group.users {
+      let anchors = paths.anchors(of: user.service.spec.name, slot: user.slot, user.service.spec.task)
+      guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
+      throw refusal("\(user.displayName) also needs \(anchor.placeText); make that a volume first")
     }
     func obstacle(_ node: ClusterNode) -> String? {
       if let obstacle = node.obstacleToVolumes { return obstacle }

@@ -166,7 +166,9 @@ extension StoreTransaction {
     let operation = try view.findOperation(id.rawValue)
     var node = try view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
-    let left = view.volumes.filter { $0.nodeID == node.id && !kept.contains($0.name) }
+    let left = view.volumes.filter {
+      $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
+    }
     // Not only this volume: one that is locked may have to move with it.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }

@@ -110,7 +110,7 @@ struct ManagerRole: NodeRole {
       activity: control.duties.activity)
     control.duties.attach(to: api.copier)
     let forwarding = LeaderForwarding(
-      log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
+      store: store, log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
     return try APIListening(
       configuration, api: api, store: store, credentials: credentials, transport: control.transport, services: [sessions],
       interceptors: [ReadConsistency(), forwarding], logger: logger)

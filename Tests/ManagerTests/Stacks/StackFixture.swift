@@ -174,7 +174,7 @@ struct StackFixture {
 
   mutating func runOperations() throws {
     for operation in view.operations where !operation.isFinished {
-      let cleanup = StackCleanup(id: operation.id, isConnected: connected.contains)
+      let cleanup = StackCleanup(id: operation.id, isConnected: connected.contains) { [cluster] in cluster.now }
       guard try cluster.update({ try cleanup.advance(in: &$0) }) == .done else { continue }
       try cluster.update { _ = try $0.finish(operation.id, error: nil) }
     }

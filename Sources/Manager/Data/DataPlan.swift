@@ -1,0 +1,112 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Decides which data the mounts of changed services get, and says what that means: docs/design/data.md. Pure.
+///
+/// Every command that changes a service runs it in its own transaction, after the change.
+package struct DataPlan: Sendable {
+  let survey: DataSurvey
+  /// The node on the client's machine.
+  let localNode: NodeID?
+  let now: Timestamp
+  /// Nodes whose data the command gives up.
+  var abandoned: Set<NodeID> = []
+
+  /// They have to fit one answer, together with the services.
+  private static let mostFindings = 500
+
+  package init(survey: DataSurvey, localNode: NodeID? = nil, now: Timestamp) {
+    self.survey = survey
+    self.localNode = localNode
+    self.now = now
+  }
+
+  /// - Parameter orphans: the services of the stack that the file no longer has, whether they are pruned or not.
+  /// - Throws: `failedPrecondition` when a slot's data is on two nodes, or would get a writer that nothing asked for.
+  package func apply(
+    to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    guard transaction.view.supports(.dataRecords) else {
+      try requireOneNode(for: ids, in: transaction)
+      return []
+    }
+    let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
+    if !mounts, transaction.view.volumes.isEmpty, survey.nodes.isEmpty { return [] }
+    var findings = try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
+    findings += try PathPlacement(plan: self).claimPaths(of: ids, in: &transaction)
+    findings += try remakeMissingPaths(of: ids, in: &transaction)
+    try requireOneNode(for: ids, in: transaction)
+    let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
+    try report.requireOneWriter()
+    findings += report.findings(except: findings)
+    let warnings = findings.filter { $0.severity == .warning }
+    return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
+  }
+
+  private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
+    for service in ids.compactMap(transaction.view.service) where service.spec != transaction.base.service(service.id)?.spec {
+      try transaction.view.checkVolumes(of: service)
+    }
+  }
+
+  /// An unattended start never makes a directory that had data. A deploy does, because deleting the directory and
+  /// deploying again is how people start afresh.
+  private func remakeMissingPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    let resolver = MountResolver(transaction.view)
+    var findings: [Finding] = []
+    for service in ids.compactMap(transaction.view.service) {
+      for data in resolver.data(of: service) {
+        guard var record = transaction.view.volume(data.record.id), record.isPath,
+          service.spec.task.container.mount(at: data.target)?.createsSource == true,
+          survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
+        else { continue }
+        try transaction.stopUsers(of: [record], now: now)
+        record.dataID = VolumeID.random().rawValue
+        record.hasData = false
+        try transaction.put(record)
+        findings.append(
+          record.finding(
+            .dataMissing,
+            "\(record.placeText) had data and is missing; \(data.mountText) starts with an empty directory there; "
+              + "if its disk is not mounted, mount it and run: warren service update \(data.service) --force"))
+      }
+    }
+    return findings
+  }
+}
+
+extension DataPlan {
+  /// For a change of one service that may give up its pins.
+  package func apply(
+    to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    var plan = self
+    if releasingPins { plan.abandoned = try transaction.releasePaths(of: id, now: now) }
+    let findings = try plan.apply(to: [id], in: &transaction)
+    let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
+    return findings.filter { $0.kind != .dataKept || !isSameTemplate }
+  }
+
+  /// Forgets a path, so that its users start on another node. The files stay where they are.
+  package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if let origin = record.origin {
+      let path = origin.path.isEmpty ? "PATH" : origin.path
+      throw WarrenError(
+        .failedPrecondition,
+        "\(record.placeText) is a relative path of \(origin.project); nothing was changed; "
+          + "to give it up, deploy from the machine that has what it should hold, with --use-local \(path)")
+    }
+    let users = transaction.view.volumeUsers()[record.id] ?? []
+    try transaction.stopUsers(of: [record], now: now)
+    try transaction.remove(record)
+    var ids: [ServiceID] = []
+    for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
+      service.pins = service.pins.filter { $0.value != record.nodeID }
+      try transaction.put(service)
+      ids.append(service.id)
+    }
+    var plan = self
+    plan.abandoned = Set([record.nodeID].compactMap(\.self))
+    return try plan.apply(to: ids, in: &transaction).filter { $0.kind != .dataKept }
+  }
+}

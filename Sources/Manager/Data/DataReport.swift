@@ -1,0 +1,165 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Compares, for each mount of changed services, the record before and after the change.
+struct DataReport {
+  private let view: StoreView
+  private let base: StoreView
+  private let survey: DataSurvey
+  private let services: [ClusterService]
+  private let orphans: [ClusterService]
+  private let before: [MountedData]
+  private let after: [MountedData]
+  /// Of all services that the change does not declare.
+  private let others: [MountedData]
+
+  /// Of one mount whose slots have a record each.
+  private static let mostRecordsOfMount = 5
+
+  init(of ids: [ServiceID], orphans: [ClusterService], from base: StoreView, to view: StoreView, survey: DataSurvey) {
+    self.view = view
+    self.base = base
+    self.survey = survey
+    self.orphans = orphans
+    services = ids.compactMap(view.service)
+    before = (ids + orphans.map(\.id)).compactMap(base.service).flatMap(MountResolver(base).data)
+    let resolver = MountResolver(view)
+    after = services.flatMap(resolver.data)
+    let declared = Set(ids)
+    let isNeeded = !before.isEmpty || !after.isEmpty || services.contains { $0.spec.stack != nil }
+    let undeclared = isNeeded ? view.services.filter { !declared.contains($0.id) && !$0.deleting } : []
+    others = undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.data)
+  }
+
+  /// - Throws: `failedPrecondition` when two tasks would write to one directory, and nothing asked for both.
+  func requireOneWriter() throws(WarrenError) {
+    for (own, other) in newSharing() {
+      guard let orphan = orphans.first(where: { $0.spec.name == other.service }),
+        view.tasks(ofService: orphan.id).contains(where: { $0.desiredState == .running && !$0.status.state.isTerminal })
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(other.service), which the file no longer has, still writes to \(other.record.placeText), "
+          + "and \(own.service) would too; nothing was changed; deploy with --prune, which stops it first")
+    }
+    for service in services where service.revision != base.service(service.id)?.revision {
+      guard let rollout = service.rollout, service.isRolling, rollout.isBlueGreen, rollout.kind == .update,
+        service.spec.update.order == nil,
+        let data = after.first(where: { $0.service == service.spec.name && $0.record.owner != nil })
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "blue-green is not possible for \(data.service); two tasks of a slot would write to \(data.target) at once, "
+          + "which is a VOLUME of its image; nothing was changed; use --strategy rolling or canary, "
+          + "or --update-order start-first if the program can share its files")
+    }
+  }
+
+  /// - Parameter known: what was said already. Their records get no second finding about their state.
+  func findings(except known: [Finding]) -> [Finding] {
+    let told = known.filter { [.dataFound, .dataMissing].contains($0.kind) }
+    var findings: [Finding] = []
+    var counts: [String: Int] = [:]
+    for data in after where !told.contains(where: { $0.object.name == data.record.name && $0.node == data.record.nodeID }) {
+      let finding = state(of: data)
+      counts[data.mountText, default: 0] += 1
+      let isShown = finding.severity == .warning || counts[data.mountText, default: 0] <= Self.mostRecordsOfMount
+      if isShown { findings.append(finding) }
+    }
+    let isAnyNew = findings.contains { $0.kind == .dataNew }
+    return findings + leftBehind(isAnyNew: isAnyNew) + sharing()
+  }
+
+  private func state(of data: MountedData) -> Finding {
+    let record = data.record
+    let start = "\(data.mountText) is \(record.placeText)"
+    if !record.options.isEmpty {
+      return record.finding(.dataKept, "\(start), a mount of type \(record.options.type)")
+    }
+    guard record.hasData else {
+      guard let stray = givenUp(record) else { return record.finding(.dataNew, "\(start), which is new") }
+      let advice =
+        stray.copy.deletedAt == nil
+        ? "node \(stray.node) has earlier data of that name; to use that: warren volume adopt \(stray.copy.dataID)"
+        : "earlier data of that name is in the trash; to use that: warren volume undelete \(record.name) --replace"
+      return record.finding(
+        stray.copy.deletedAt == nil ? .dataLeftBehind : .dataNew, "volume \(record.name) starts empty, but \(advice)")
+    }
+    guard let problem = problem(with: record) else { return record.finding(.dataKept, "\(start), with its data") }
+    let waits = record.owner == nil || survey.lacks(record)
+    return record.finding(.dataMissing, "\(start), \(problem); its task \(waits ? "waits" : "may start without it")")
+  }
+
+  private func problem(with record: ClusterVolume) -> String? {
+    guard let id = record.nodeID else { return nil }
+    guard let node = view.node(id) else { return "which was removed; 'warren volume release' gives the data up" }
+    if node.state != .ready { return "which is down" }
+    guard !record.isPath, survey.lacks(record) else { return nil }
+    return survey.copy(of: record) == nil
+      ? "which does not have its data; is its disk mounted?" : "in the trash; run 'warren volume undelete'"
+  }
+
+  /// Data of its name that was deleted or released on purpose.
+  private func givenUp(_ record: ClusterVolume) -> DataSurvey.Found? {
+    guard !record.isPath else { return nil }
+    let found = survey.nodes.flatMap { node, data in
+      data.copies.filter { $0.path.isEmpty && $0.name.lowercased() == record.name.lowercased() }
+        .filter { !view.knows(data: $0.dataID, on: node) }.map { DataSurvey.Found(node: node, copy: $0) }
+    }
+    return found.max { ($0.usedAt, $0.copy.dataID) < ($1.usedAt, $1.copy.dataID) }
+  }
+
+  private func leftBehind(isAnyNew: Bool) -> [Finding] {
+    let orphanNames = Set(orphans.map(\.spec.name))
+    let isAnyCreated = services.contains { base.service($0.id) == nil }
+    // An orphan that still runs has its data, but a service that replaces it does not.
+    let used = (after + others.filter { !orphanNames.contains($0.service) }).map(\.record)
+    let stillRunning = others.filter { orphanNames.contains($0.service) }.map(\.record.id)
+    var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
+    candidates += dormant().filter { isAnyNew || isAnyCreated && $0.owner != nil }.map { ($0, nil) }
+    var seen: Set<VolumeID> = []
+    return candidates.compactMap { old, mount in
+      let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old
+      guard record.hasData, record.disposal == nil, record.options.isEmpty, seen.insert(record.id).inserted,
+        !used.contains(where: record.overlaps), isAnyNew || isAnyCreated || !stillRunning.contains(record.id)
+      else { return nil }
+      let was = mount.map { "it was \($0)" } ?? "\(record.lastUsers.last?.service ?? "a service") used it last"
+      let source = record.origin.flatMap { $0.path.isEmpty ? nil : $0.path }
+      let back =
+        record.isPath || source != nil
+        ? "mount \(source ?? "it on that node") again"
+        : "mount the volume by that name (in a Compose file, with 'name: \(record.name)')"
+      return record.finding(.dataLeftBehind, "\(record.placeText) is left behind; \(was); to get it back, \(back)")
+    }
+  }
+
+  /// What these services or their stack used before they were deleted.
+  private func dormant() -> [ClusterVolume] {
+    let names = Set(services.map { $0.spec.name.lowercased() })
+    let stacks = Set(services.compactMap(\.spec.stack))
+    return view.volumes.filter { volume in
+      volume.owner?.isCurrent != false
+        && volume.lastUsers.contains { stacks.contains($0.stack) || names.contains($0.service.lowercased()) }
+    }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+  }
+
+  /// The writes that this change adds to data which an undeclared service writes to.
+  private func newSharing() -> [(own: MountedData, other: MountedData)] {
+    let writers = others.filter { $0.isWritten && !$0.record.id.rawValue.isEmpty }
+    return after.filter(\.isWritten).flatMap { own in
+      let isNew = !before.contains { $0.service == own.service && $0.isWritten && $0.record.overlaps(own.record) }
+      return isNew ? writers.filter { $0.record.overlaps(own.record) }.map { (own, $0) } : []
+    }
+  }
+
+  private func sharing() -> [Finding] {
+    var seen: Set<String> = []
+    return newSharing().compactMap { own, other in
+      guard seen.insert("\(own.service) \(other.service) \(own.record.id)").inserted else { return nil }
+      let stack = view.service(named: other.service)?.spec.stack.map { " of stack \($0)" } ?? ""
+      return own.record.finding(
+        .dataShared, "\(own.service) writes to \(own.record.placeText), and so does service \(other.service)\(stack)")
+    }
+  }
+}

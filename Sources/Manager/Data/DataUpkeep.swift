@@ -1,0 +1,141 @@
+import ClusterModel
+import ClusterStore
+import Logging
+import Orchestration
+
+/// The leader's loops for the records of data: adoption after an upgrade, verification after a restore, and the
+/// disposal of volumes that were given up.
+struct DataUpkeep: Sendable {
+  let context: OperationContext
+  let logger: Logger
+
+  /// After a restore. A worker that has lost its managers tries again at least every 8 s.
+  static let nodeWait = Duration.seconds(12)
+  private static let retryDelay = Duration.seconds(1)
+
+  private var store: ClusterStore { context.store }
+
+  /// Until cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { await repeatedly("adoption", after: \.changesFeatureLevel, adopt) }
+      group.addTask { await repeatedly("verification", after: \.bringsNodeBack, verify) }
+      group.addTask { await repeatedly("disposal", after: \.asksForDisposal, dispose) }
+    }
+  }
+
+  /// Runs a step at once and after each change of interest, each time until it says that it is done.
+  private func repeatedly(
+    _ name: String, after isOfInterest: @escaping @Sendable (StoreChange) -> Bool, _ step: () async throws -> Bool
+  ) async {
+    await store.follow({ $0.changes.contains(where: isOfInterest) }) { _ in
+      while !Task.isCancelled {
+        do { if try await step() { return } } catch {
+          if Task.isCancelled { return }
+          logger.warning("data.postponed", metadata: ["step": "\(name)", "reason": "\(error)"])
+        }
+        try? await context.clock.sleep(for: Self.retryDelay)
+      }
+    }
+  }
+
+  /// One transaction for each service, because each may hold all of its tasks.
+  private func adopt() async throws -> Bool {
+    let view = store.view
+    guard view.supports(.dataRecords) else { return true }
+    for id in view.servicesToAdopt() { try await context.update { try $0.adoptData(of: id) } }
+    for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
+      try await context.update { try $0.adoptCopy(volume.id) }
+    }
+    return true
+  }
+
+  private func verify() async throws -> Bool {
+    guard let cluster = store.view.cluster, cluster.verifiesData || cluster.restoration != nil else { return true }
+    if cluster.verifiesData {
+      for _ in 0..<Int(Self.nodeWait / OperationContext.pollInterval) where !areAllConnected { try await context.pause() }
+    }
+    let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
+    let repair = RecordRepair(survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
+    for subject in store.view.subjectsOfRepair() {
+      for finding in try await context.update({ try repair.repair(subject, in: &$0) }) {
+        logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
+      }
+    }
+    while try await !context.update({ try $0.endVerification() }) {}
+    return true
+  }
+
+  private var areAllConnected: Bool {
+    store.view.nodes.allSatisfy { !$0.roles.contains(.worker) || context.nodes.isConnected($0.id) }
+  }
+
+  /// The data goes first, so that a leader that is lost in between leaves only a record to remove.
+  private func dispose() async throws -> Bool {
+    let view = store.view
+    var isDone = true
+    for volume in view.volumes where volume.disposal != nil {
+      guard view.isDisposable(volume), await context.nodes.dispose(of: volume, in: view, now: store.now()) else {
+        isDone = false
+        continue
+      }
+      try await context.update { transaction in
+        guard let current = transaction.view.volume(volume.id), current.dataID == volume.dataID else { return }
+        try transaction.discard(current, now: store.now())
+      }
+    }
+    return isDone
+  }
+}
+
+extension StoreView {
+  func servicesToAdopt() -> [ServiceID] {
+    let unmarked = volumes.filter { $0.lastUsers.isEmpty && $0.hasData }
+    let owners = Set(unmarked.compactMap { $0.owner?.serviceID })
+    return services.filter { service in
+      let hasUnrecorded = tasks(ofService: service.id).contains { $0.paths.isEmpty && !$0.spec.writtenPaths.isEmpty }
+      return hasUnrecorded || !service.pins.isEmpty || owners.contains(service.id)
+        || !unmarked.isEmpty && !service.volumeSources.isEmpty
+    }.map(\.id).sorted()
+  }
+
+  func isDisposable(_ volume: ClusterVolume) -> Bool { volume.transfer == nil && volumeUsers()[volume.id] == nil }
+
+  func subjectsOfRepair() -> [RecordRepair.Subject] {
+    volumes.map(\.id).sorted().map { .volume($0) } + services.map(\.id).sorted().map { .service($0) }
+  }
+}
+
+extension StoreTransaction {
+  /// Lets the tasks start that have waited for it, as many as fit one log entry.
+  /// - Returns: false when more are left.
+  mutating func endVerification() throws -> Bool {
+    var budget = TransactionBudget()
+    for var task in view.tasks where task.awaitsVerification {
+      guard budget.take(task) else { return false }
+      task.awaitsVerification = false
+      try put(task)
+    }
+    guard var cluster = view.cluster else { return true }
+    cluster.verifiesData = false
+    try put(cluster)
+    return true
+  }
+}
+
+extension StoreChange {
+  fileprivate var changesFeatureLevel: Bool {
+    guard case .node(let old, let new) = self else { return false }
+    return old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
+  }
+
+  fileprivate var bringsNodeBack: Bool {
+    guard case .node(let old, let new) = self else { return false }
+    return new?.state == .ready && old?.state != .ready
+  }
+
+  fileprivate var asksForDisposal: Bool {
+    guard case .volume(_, let new) = self else { return false }
+    return new?.disposal != nil
+  }
+}

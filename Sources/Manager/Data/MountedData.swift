@@ -1,0 +1,105 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// The record that one mount of a service resolves to.
+struct MountedData {
+  let service: String
+  let target: String
+  /// Of a named volume that its first task will make, only the name.
+  let record: ClusterVolume
+  let isWritten: Bool
+
+  /// `/data of shop_db`.
+  var mountText: String { "\(target) of \(service)" }
+}
+
+/// Resolves the mounts of services by their current templates, as the scheduler will.
+struct MountResolver {
+  private let view: StoreView
+  private let paths: PathRecords
+  private var anonymous: [String: [ClusterVolume]] = [:]
+
+  init(_ view: StoreView) {
+    self.view = view
+    paths = PathRecords(view.volumes)
+    for volume in view.volumes.sorted(by: { $0.name < $1.name }) {
+      guard let owner = volume.owner, owner.isCurrent else { continue }
+      anonymous[owner.serviceName.lowercased(), default: []].append(volume)
+    }
+  }
+
+  /// Each record once for a target. A service without replicas counts as having one.
+  func data(of service: ClusterService) -> [MountedData] {
+    let spec = service.spec
+    let slots = spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0
+    var found: [MountedData] = []
+    for mount in spec.task.container.mounts {
+      var seen: Set<String> = []
+      for record in slots.flatMap({ records(of: mount, slot: $0, service) }) {
+        guard seen.insert("\(record.id)/\(record.name)").inserted else { continue }
+        found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
+      }
+    }
+    for volume in anonymous[spec.name.lowercased()] ?? [] {
+      guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
+        continue
+      }
+      if case .node(let home, _) = home(of: service, slot: owner.slot), home != volume.nodeID { continue }
+      found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
+    }
+    return found
+  }
+
+  func home(of service: ClusterService, slot: Int) -> VolumeHome {
+    guard slot > 0 else { return .anywhere }
+    let task = service.spec.task
+    let volumes = task.namedVolumes.flatMap { records(of: $0, slot: slot, service) }
+    let anchors = paths.anchors(of: service.spec.name, slot: slot, task)
+    return VolumeHome(of: task, volumes: volumes, paths: anchors, pin: service.pins[slot])
+  }
+
+  /// Where the slot has anonymous volumes.
+  func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
+    anonymous[service.spec.name.lowercased()]?.first { $0.owner?.slot == slot }?.nodeID
+  }
+
+  private func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
+    if let path = mount.dataPath { return paths.claims(of: service.spec.name, slot: slot, on: path) }
+    let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
+    guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }
+    let further = slot > 0 ? [] : view.nodes.map(\.id).sorted().compactMap { view.volume(named: "\(name)@\($0)") }
+    return [view.volume(named: name) ?? ClusterVolume(id: "", name: name)] + further
+  }
+}
+
+extension ClusterVolume {
+  /// `volume pgdata on node n1`, or `/srv/db on node n1`.
+  var placeText: String { (isPath ? path : "volume \(name)") + (nodeID.map { " on node \($0)" } ?? "") }
+  var keptFinding: Finding { finding(.kept, "\(placeText) is kept") }
+
+  func finding(_ kind: Finding.Kind, _ text: String) -> Finding {
+    Finding(kind, ObjectName(.volume, name), on: nodeID, text: text)
+  }
+
+  /// Whether a write to one may change the other.
+  func overlaps(_ other: ClusterVolume) -> Bool {
+    if id == other.id { return name == other.name }
+    guard nodeID != nil, nodeID == other.nodeID, let own = hostPath, let path = other.hostPath else { return false }
+    return own.overlaps(path: path)
+  }
+}
+
+extension ServiceSpec {
+  /// The stack, or the named project of `apply`, whose Compose file it is from.
+  var project: String? { stack ?? labels[Self.projectLabel] }
+
+  /// Whether its constraints allow the node. Of a removed node only the id is known.
+  func allows(_ id: NodeID, in view: StoreView) -> Bool {
+    let node = view.node(id)
+    let stand = node ?? ClusterNode(id: id, roles: [], description: NodeDescription(hostname: ""))
+    return task.placement.constraints.compactMap { try? Constraint(parsing: $0) }.allSatisfy {
+      $0.matches(stand) || node == nil && $0.key != .id
+    }
+  }
+}

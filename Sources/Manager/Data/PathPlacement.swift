@@ -1,0 +1,234 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Chooses the nodes of the paths that services mount, and stores that as claims in the paths' records. Pure.
+///
+/// A path is where the service had it; else where its stack has it, or one above or below it; else with the slot's
+/// other data; else where a node has content; else on the machine of the deploy, or the best node that fits.
+struct PathPlacement {
+  /// Slots of a service that are on one node.
+  private struct Claimant {
+    let service: ClusterService
+    /// 0 for all of them.
+    let slot: Int
+
+    var spec: ServiceSpec { service.spec }
+    var firstSlot: Int { max(slot, 1) }
+  }
+
+  let plan: DataPlan
+
+  private var survey: DataSurvey { plan.survey }
+
+  func claimPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
+    for service in services { try placeBindVolumes(of: service, in: &transaction) }
+    let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
+    var findings: [Finding] = []
+    for service in users { findings += try reviewClaims(of: service, in: &transaction) }
+    let view = transaction.view
+    let resolver = MountResolver(view)
+    // Those whose node is given go first, so that the others can follow them.
+    func freedom(_ claimant: Claimant) -> Int {
+      if resolver.home(of: claimant.service, slot: claimant.firstSlot) != .anywhere { return 0 }
+      return claimant.spec.task.writtenPaths.contains { !knownNodes(of: $0, for: claimant, in: view).isEmpty } ? 1 : 2
+    }
+    let claimants = users.filter { !$0.spec.task.writtenPaths.isEmpty }.flatMap(Self.claimants)
+    let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
+    for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
+    for service in users { findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction) }
+    return findings
+  }
+
+  /// The replicas of a Compose service share their paths, as under Compose, unless the file asks for several nodes.
+  private static func claimants(of service: ClusterService) -> [Claimant] {
+    let task = service.spec.task
+    let spreads =
+      task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
+      || task.ports.contains { !$0.isMesh } || task.namedVolumes.contains { $0.source.contains("{") }
+    let isShared = service.spec.project != nil && !spreads && task.pinsSlots
+    if isShared { return [Claimant(service: service, slot: 0)] }
+    return (1...max(service.spec.mode.replicas ?? 1, 1)).map { Claimant(service: service, slot: $0) }
+  }
+
+  /// A volume with `o=bind` goes to the node that has its directory.
+  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    for mount in service.spec.task.namedVolumes {
+      guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
+        let path = volume.hostPath, MountResolver(transaction.view).home(of: service, slot: 1) == .anywhere
+      else { continue }
+      let filled = survey.nodes(where: path, is: .hasContent)
+      let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
+      volume.nodeID = preferringLocal(found.filter { service.spec.allows($0, in: transaction.view) }).first
+      if volume.nodeID != nil { try transaction.put(volume) }
+    }
+  }
+
+  /// Follows a machine that has another name now, and drops the claims that the service can no longer use.
+  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let name = service.spec.name
+    let records = PathRecords(transaction.view.volumes)
+    let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
+    let isSpread = Self.claimants(of: service).first?.slot != 0
+    var findings: [Finding] = []
+    for var record in paths.sorted().flatMap({ records[$0] }) where record.hasUser(name) {
+      let view = transaction.view
+      guard let node = record.nodeID else { continue }
+      if let new = survey.successor(of: record, in: view, where: { service.spec.allows($0, in: view) }) {
+        findings.append(try transaction.relocate(record, to: new, now: plan.now))
+        continue
+      }
+      if !service.spec.allows(node, in: view) {
+        // A constraint that is mistyped in a running service must not start it empty.
+        if record.hasData, service.pins.values.contains(node) { continue }
+        record.removeUser(name)
+        try transaction.unpin([name], from: node)
+      } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
+        record.removeUser(name, slot: 0)
+        record.addUser(ClusterVolume.User(service.spec, slot: 1))
+      }
+      try transaction.put(record)
+    }
+    return findings
+  }
+
+  private func claimWrittenPaths(
+    _ claimant: Claimant, among services: [ClusterService], in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let spec = claimant.spec
+    var findings: [Finding] = []
+    let known = Set(spec.task.writtenPaths.filter { !knownNodes(of: $0, for: claimant, in: transaction.view).isEmpty })
+    for path in Set(spec.task.writtenPaths).sorted(by: { (known.contains($0) ? 0 : 1, $0) < (known.contains($1) ? 0 : 1, $1) }) {
+      let view = transaction.view
+      let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
+      guard let node = own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else { continue }
+      let record = try transaction.claim(path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey)
+      // A global service of that name has had one on each node.
+      for var other in own.dropFirst() {
+        other.removeUser(spec.name, slot: 0)
+        try transaction.put(other)
+      }
+      if own.isEmpty, claimant.slot <= 1 { findings += doubts(about: record, of: claimant, in: transaction.view) }
+    }
+    return findings
+  }
+
+  /// - Returns: nil leaves it to the scheduler.
+  private func node(
+    of path: String, for claimant: Claimant, among services: [ClusterService], in view: StoreView
+  ) -> NodeID? {
+    let resolver = MountResolver(view)
+    var service = view.service(claimant.service.id) ?? claimant.service
+    let pin = service.pins[claimant.firstSlot]
+    if !service.spec.task.pin { service.pins = [:] }
+    let home = resolver.home(of: service, slot: claimant.firstSlot).node
+    let ofStack = recordedNodes(of: path, for: claimant, in: view) { record in
+      record.lastUsers.contains { user in
+        user.stack == service.spec.stack || services.contains { $0.spec.name == user.service }
+      }
+    }
+    // Further slots were asked to spread, so they only take what a slot has had.
+    if claimant.slot > 1 { return home ?? pin ?? ofStack.first ?? knownNodes(of: path, for: claimant, in: view).first }
+    if let first = ofStack.first { return ofStack.first { $0 == home ?? pin } ?? first }
+    if let home { return home }
+    let known = knownNodes(of: path, for: claimant, in: view)
+    if let first = known.first { return known.first { $0 == pin } ?? first }
+    let companions = Self.companions(of: service, among: services)
+    if let tied = companions.lazy.compactMap({ resolver.home(of: $0, slot: 1).node }).first(where: {
+      service.spec.allows($0, in: view) && !plan.abandoned.contains($0)
+    }) {
+      return tied
+    }
+    let running = companions.flatMap { view.tasks(ofService: $0.id) }.filter { $0.desiredState == .running }
+    let owner = running.first { $0.serviceName.lowercased() == service.spec.task.networkOf.lowercased() }
+    let liked = [owner?.nodeID] + companions.map { resolver.anonymousNode(of: $0, slot: 1) }
+    let prepared = preferringLocal(survey.nodes(where: path, is: .empty))
+    return fittingNode(for: service, with: companions, liked: liked.compactMap(\.self) + prepared, in: view)
+  }
+
+  private func fittingNode(
+    for service: ClusterService, with companions: [ClusterService], liked: [NodeID], in view: StoreView
+  ) -> NodeID? {
+    // The first deploy of a cluster turns its network on only afterwards.
+    var scratch = StoreTransaction(base: view)
+    _ = try? scratch.admitNodesToNetwork()
+    func fitting(_ service: ClusterService) -> [NodeID] {
+      Scheduler.nodes(fitting: service, beside: view.tasks, nodes: scratch.view.nodes, now: plan.now)
+    }
+    let own = fitting(service).filter { !plan.abandoned.contains($0) }
+    let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
+    let nodes = forAll.isEmpty ? own : forAll
+    return liked.first(where: nodes.contains) ?? preferringLocal(nodes).first
+  }
+
+  /// Where any service has had the path, or a node has content in it.
+  private func knownNodes(of path: String, for claimant: Claimant, in view: StoreView) -> [NodeID] {
+    let recorded = recordedNodes(of: path, for: claimant, in: view) { $0.hasData && path.isWithin($0.path) }
+    let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))
+    let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
+    return recorded + noted + preferringLocal(filled)
+  }
+
+  /// Those with this very path first, and of them the one that was used last.
+  private func recordedNodes(
+    of path: String, for claimant: Claimant, in view: StoreView, where counts: (ClusterVolume) -> Bool
+  ) -> [NodeID] {
+    let rank = { (record: ClusterVolume) in (record.path == path ? 1 : 0, record.usedAt ?? .epoch, record.id) }
+    let records = PathRecords(view.volumes).overlapping(path).filter(counts).sorted { rank($0) > rank($1) }
+    return records.compactMap(\.nodeID).filter(usableNodes(for: claimant, path, in: view))
+  }
+
+  /// Without those on which another slot of the service has the path.
+  private func usableNodes(for claimant: Claimant, _ path: String, in view: StoreView) -> (NodeID) -> Bool {
+    let taken = Set(PathRecords(view.volumes)[path].filter { $0.hasUser(claimant.spec.name) }.compactMap(\.nodeID))
+    return { claimant.spec.allows($0, in: view) && !taken.contains($0) && !plan.abandoned.contains($0) }
+  }
+
+  /// Why a path that was just placed may be on the wrong node.
+  private func doubts(about record: ClusterVolume, of claimant: Claimant, in view: StoreView) -> [Finding] {
+    let name = claimant.spec.name
+    let isCandidate = { (node: NodeID) in
+      node != record.nodeID && claimant.spec.allows(node, in: view) && !plan.abandoned.contains(node)
+    }
+    let advice = "if the data is there, run: warren volume release \(record.id)"
+    let filled = survey.nodes(where: record.path, is: .hasContent).filter(isCandidate)
+    let isAlone = claimant.slot == 0 || claimant.spec.mode.replicas ?? 1 <= 1
+    if let other = filled.first, isAlone, !record.hasData || record.bindings == 0 {
+      let text = "\(name) gets \(record.placeText), but node \(other) has files in that path too; \(advice)"
+      return [record.finding(.dataLeftBehind, text)]
+    }
+    guard !record.hasData, let other = survey.silent.filter(isCandidate).min() else { return [] }
+    let text = "\(name) gets a new \(record.placeText); node \(other) could not be asked for that path; \(advice)"
+    return [record.finding(.dataLeftBehind, text)]
+  }
+
+  /// The services that have to be on one node with this one, and itself.
+  private static func companions(of service: ClusterService, among services: [ClusterService]) -> [ClusterService] {
+    func areTied(_ left: ClusterService, _ right: ClusterService) -> Bool {
+      let paths = right.spec.task.container.mounts.compactMap(\.dataPath)
+      return left.spec.task.writtenPaths.contains { path in paths.contains { $0.overlaps(path: path) } }
+        || left.spec.task.networkOf.lowercased() == right.spec.name.lowercased()
+        || !Set(left.volumeNames(ofSlot: 1)).isDisjoint(with: right.volumeNames(ofSlot: 1))
+    }
+    var group = [service]
+    var rest = services.filter { $0.id != service.id }
+    var index = 0
+    while index < group.count {
+      let member = group[index]
+      let isTied = { (other: ClusterService) in areTied(member, other) || areTied(other, member) }
+      group += rest.filter(isTied)
+      rest.removeAll(where: isTied)
+      index += 1
+    }
+    return group
+  }
+
+  private func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {
+    nodes.filter { $0 == plan.localNode } + nodes.filter { $0 != plan.localNode }
+  }
+}
+
+extension VolumeHome {
+  var node: NodeID? { if case .node(let node, _) = self { node } else { nil } }
+}

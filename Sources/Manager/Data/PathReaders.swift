@@ -1,0 +1,79 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Keeps a service that only reads a path on the nodes where there is something to read. Pure.
+struct PathReaders {
+  let plan: DataPlan
+
+  func claimPaths(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let spec = service.spec
+    let written = Set(spec.task.writtenPaths)
+    let read = Set(spec.task.container.mounts.compactMap(\.dataPath)).subtracting(written)
+    if read.isEmpty { return [] }
+    var possible = homes(of: service, in: transaction.view)
+    var findings: [Finding] = []
+    for path in read.sorted() {
+      let sources = sources(of: path, for: spec, in: transaction.view)
+      let nodes = sources.filter { possible?.contains($0) ?? true }
+      // A slot that other data keeps elsewhere cannot follow, and a claim would keep it from starting.
+      let isFollowed = possible.map { $0.count <= 1 || Set(nodes) == $0 } ?? true
+      let claimed = isFollowed ? nodes : []
+      for var record in PathRecords(transaction.view.volumes)[path] where !claimed.contains(record.nodeID ?? "") {
+        record.removeUser(spec.name)
+        try transaction.put(record)
+      }
+      for node in claimed { try transaction.claim(path, on: node, for: ClusterVolume.User(spec), plan.survey) }
+      if !claimed.isEmpty { possible = Set(claimed) }
+      guard let source = sources.first else { continue }
+      let running = transaction.view.tasks(ofService: service.id).filter {
+        $0.desiredState == .running && $0.revision == service.revision && $0.isPlaced
+      }
+      let advice: String
+      if claimed.isEmpty {
+        advice = "its other data keeps it elsewhere; bring them together with 'warren volume move'"
+      } else if running.contains(where: { !claimed.contains($0.nodeID ?? "") }) {
+        advice = "it runs elsewhere; to move it: warren service update \(spec.name) --force"
+      } else {
+        continue
+      }
+      let text = "\(spec.name) reads \(path), which is on node \(source), but \(advice)"
+      findings.append(Finding(.dataMissing, ObjectName(.volume, path), on: source, text: text))
+    }
+    return findings
+  }
+
+  /// The nodes that its volumes and written paths keep it on; nil for any.
+  private func homes(of service: ClusterService, in view: StoreView) -> Set<NodeID>? {
+    var writer = view.service(service.id) ?? service
+    writer.spec.task.container.mounts.removeAll { $0.kind == .bind && $0.readOnly }
+    let resolver = MountResolver(view)
+    let nodes = (1...max(writer.spec.mode.replicas ?? 1, 1)).compactMap { resolver.home(of: writer, slot: $0).node }
+    return nodes.isEmpty ? nil : Set(nodes)
+  }
+
+  /// The nodes of its writers; else those with content, unless all have it.
+  private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
+    let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
+    let records = PathRecords(view.volumes).overlapping(path).filter { $0.nodeID.map(isUsable) == true }
+    func writtenNodes(by isWriter: (ServiceSpec, ClusterVolume) -> Bool) -> [NodeID] {
+      let written = records.filter { record in
+        record.lastUsers.compactMap { view.service(named: $0.service) }.contains {
+          !$0.deleting && $0.spec.task.writtenPaths.contains(record.path) && isWriter($0.spec, record)
+        }
+      }
+      return Set(written.compactMap(\.nodeID)).sorted()
+    }
+    let ofProject = writtenNodes { writer, _ in writer.project == spec.project && spec.project != nil }
+    if !ofProject.isEmpty { return ofProject }
+    let ofOthers = writtenNodes { _, record in path.isWithin(record.path) }
+    if !ofOthers.isEmpty { return ofOthers }
+    let own = records.filter { $0.path == path && $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
+    let filled = plan.survey.nodes(where: path, is: .hasContent).filter(isUsable)
+    // A node that has lost the path, or was removed, no longer counts once another has it.
+    let kept = own.filter { filled.isEmpty || view.node($0) != nil && plan.survey.state(of: path, on: $0) == nil }
+    let lacking = (plan.survey.nodes(where: path, is: .missing) + plan.survey.nodes(where: path, is: .empty))
+    if own.isEmpty, !lacking.contains(where: isUsable) { return [] }
+    return Set(kept + filled).sorted()
+  }
+}

@@ -1,0 +1,121 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Points records of volumes at the data that the nodes really have, where the store is older than the disks. Pure.
+///
+/// Of the directories with a volume's name, the one that was mounted last is its data. Nothing is deleted: a directory
+/// that a record leaves is listed as unknown.
+struct RecordRepair {
+  enum Occasion {
+    case deploy
+    /// The first survey after a restore, before any task has started on what the store says.
+    case restore
+    /// A node has come back that this survey missed.
+    case returnOfNode
+  }
+
+  enum Subject {
+    case volume(VolumeID)
+    /// Its volumes that have no record.
+    case service(ServiceID)
+  }
+
+  let survey: DataSurvey
+  let now: Timestamp
+  var occasion = Occasion.deploy
+
+  func repair(_ subject: Subject, in transaction: inout StoreTransaction) throws -> [Finding] {
+    switch subject {
+    case .volume(let id): try transaction.view.volume(id).map { try repair($0, in: &transaction) } ?? []
+    case .service(let id): try repairVolumes(of: [id], in: &transaction)
+    }
+  }
+
+  /// Of the volumes that these services mount.
+  func repairVolumes(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    if survey.nodes.isEmpty { return [] }
+    let resolver = MountResolver(transaction.view)
+    var findings: [Finding] = []
+    for service in ids.compactMap(transaction.view.service) {
+      for data in resolver.data(of: service) where !data.record.isPath {
+        var record = transaction.view.volume(named: data.record.name) ?? data.record
+        if record.id.rawValue.isEmpty {
+          record = ClusterVolume(id: .random(), name: record.name)
+          record.labels[ServiceSpec.stackLabel] = service.spec.stack
+        }
+        findings += try repair(record, in: &transaction)
+      }
+      findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+    }
+    return findings
+  }
+
+  /// - Parameter record: it is stored only if a node has its data.
+  private func repair(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard !record.isPath, record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
+    var record = record
+    let view = transaction.view
+    let own = survey.lacks(record) ? nil : survey.copy(of: record)
+    if own != nil, !record.hasData, occasion != .deploy || view.tasks(using: [record]).isEmpty {
+      record.hasData = true
+      try transaction.put(record)
+    }
+    let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == record.name.lowercased() }
+    guard let found = strays.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
+    record.usedAt = found.copy.usedAt
+    try transaction.repoint(record, to: found.copy.dataID, on: found.node, now: now)
+    record.nodeID = found.node
+    let text = "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
+    return [record.finding(.dataFound, text)]
+  }
+
+  private func isNewer(_ found: DataSurvey.Found, than record: ClusterVolume, own: VolumeCopy?, in view: StoreView)
+    -> Bool
+  {
+    if let own { return occasion == .restore && found.usedAt > own.usedAt ?? .epoch }
+    guard record.hasData, let node = record.nodeID else { return true }
+    let wasRestored = view.cluster?.restoration != nil || occasion == .restore
+    let recorded = record.usedAt ?? .epoch
+    // The machine has joined again under another name. A clone of its disk looks the same, so only a deploy takes it.
+    if found.copy.dataID == record.dataID { return view.node(node) == nil && occasion == .deploy }
+    // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone.
+    return wasRestored && (survey.lacks(record) ? found.usedAt >= recorded : found.usedAt > recorded)
+  }
+
+  /// Records the anonymous volumes that the service's slots got after the store's state, and makes them current.
+  private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let name = service.spec.name.lowercased()
+    var findings: [Finding] = []
+    for found in survey.strays(in: transaction.view, where: { $0.owner?.serviceName.lowercased() == name }) {
+      guard let owner = found.copy.owner, transaction.view.volume(named: found.copy.name) == nil,
+        (try? ClusterVolume.validate(name: found.copy.name)) != nil
+      else { continue }
+      let rivals = transaction.view.volumes.filter {
+        $0.owner?.isCurrent == true && $0.owner?.isSameMount(as: owner) == true
+          && (owner.slot > 0 || $0.nodeID == found.node)
+      }
+      guard rivals.allSatisfy({ $0.usedAt ?? .epoch < found.usedAt }) else { continue }
+      var record = ClusterVolume(id: .random(), name: found.copy.name)
+      record.owner = .init(serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)
+      record.usedAt = found.copy.usedAt
+      record.addUser(ClusterVolume.User(service.spec))
+      try transaction.makeCurrent(record, data: found.copy.dataID, on: found.node, now: now)
+      record.nodeID = found.node
+      let text = "node \(found.node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
+      findings.append(record.finding(.dataFound, text))
+    }
+    return findings
+  }
+}
+
+extension DataSurvey {
+  /// The node that has the path of a record whose own node was removed: the same machine under another name.
+  func successor(of record: ClusterVolume, in view: StoreView, where isAllowed: (NodeID) -> Bool) -> NodeID? {
+    guard let old = record.nodeID, view.node(old) == nil else { return nil }
+    let taken = Set(PathRecords(view.volumes)[record.path].compactMap(\.nodeID))
+    let noted = copies { $0.dataID == record.dataID }.map(\.node)
+    let filled = nodes(where: record.path, is: .hasContent).filter { !taken.contains($0) && isAllowed($0) }
+    return filled.first(where: noted.contains) ?? (filled.count == 1 ? filled.first : nil)
+  }
+}

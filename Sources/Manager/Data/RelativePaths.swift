@@ -1,0 +1,257 @@
+package import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// A bind mount whose source is a path on the client's machine.
+struct RelativeMount: Sendable {
+  let target: String
+  let origin: ClusterVolume.Origin
+  var isFile = false
+  var hasContent = false
+  /// The client's path takes the place of the directory that the record names.
+  var usesLocal = false
+}
+
+/// What a relative mount has become.
+package struct ResolvedPath: Sendable {
+  package let service: String
+  package let target: String
+  package let record: VolumeID
+  /// Empty for all of the record's directory.
+  package let subpath: String
+}
+
+/// Resolves the relative paths of a Compose file to their records, whichever checkout or machine it is deployed from.
+/// Pure.
+///
+/// A path without a record becomes the client's own directory if the client runs on a node, and else a volume to which
+/// the client sends its files.
+struct RelativePaths {
+  private struct Use {
+    let service: Int
+    let spec: ServiceSpec
+    let mount: RelativeMount
+    /// On the client's machine.
+    let source: String
+
+    var origin: ClusterVolume.Origin { mount.origin }
+    var text: String { "\(origin.path) of \(spec.name)" }
+  }
+
+  static let constraint = "node.id=="
+  /// On the record of a copy that holds one file, since a later checkout may lack it.
+  static let fileLabel = "warren.path.file"
+
+  let plan: DataPlan
+  private(set) var resolved: [ResolvedPath] = []
+  private(set) var findings: [Finding] = []
+  private var uses: [Use] = []
+
+  init(plan: DataPlan) { self.plan = plan }
+
+  /// Rewrites the services' relative mounts.
+  mutating func resolve(_ services: inout [Deploy.Service], in transaction: inout StoreTransaction) throws {
+    uses = services.enumerated().flatMap { index, service in
+      service.relativeMounts.compactMap { mount in
+        service.spec.task.container.mount(at: mount.target).map {
+          Use(service: index, spec: service.spec, mount: mount, source: $0.source.normalisedPath)
+        }
+      }
+    }
+    // A directory before what is in it, which then shares its record.
+    uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
+    // Those with a record come first, because a new one has to be where its service already is.
+    let view = transaction.view
+    let known = uses.filter { find(for: $0, in: view) != nil }
+    for use in known + uses.filter({ find(for: $0, in: view) == nil }) {
+      let spec = services[use.service].spec
+      let (record, subpath) = try record(for: use, of: spec, in: &transaction)
+      rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+    }
+  }
+
+  private mutating func record(
+    for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction
+  ) throws -> (record: ClusterVolume, subpath: String) {
+    guard case (var record, let subpath)? = find(for: use, in: transaction.view) else {
+      return (try create(for: use, of: spec, in: &transaction), "")
+    }
+    if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
+      try retire(record, in: &transaction)
+      return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
+    }
+    if let node = plan.survey.successor(of: record, in: transaction.view, where: { _ in record.isPath }) {
+      findings.append(try transaction.relocate(record, to: node, now: plan.now))
+      record.nodeID = node
+    }
+    if subpath.isEmpty, record.origin?.path.isEmpty != false {
+      record.origin = use.origin
+      if record.isPath, transaction.view.volume(named: use.origin.name) == nil { record.name = use.origin.name }
+    }
+    if !record.isPath, subpath.isEmpty, isFile(use, record, in: transaction.view) { record.labels[Self.fileLabel] = "true" }
+    try transaction.put(record)
+    return (record, subpath)
+  }
+
+  private func isFile(_ use: Use, _ record: ClusterVolume, in view: StoreView) -> Bool {
+    let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
+    guard let deployed, deployed.source == record.name else { return use.mount.isFile && !record.hasData }
+    return deployed.subpath == use.source.lastComponent && use.origin.name == record.name
+  }
+
+  /// The record of the path itself, else of the nearest one above it.
+  private func find(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
+    let records = view.volumes.filter { $0.origin?.project == use.origin.project }.sorted {
+      ($0.isPath ? 0 : 1, $0.name, $0.id) < ($1.isPath ? 0 : 1, $1.name, $1.id)
+    }
+    if let exact = records.first(where: { $0.origin == use.origin }) { return (exact, "") }
+    let above = records.compactMap { record in
+      record.origin?.path.subpath(to: use.origin.path).map { (record: record, subpath: $0) }
+    }
+    let nearest = above.min { $0.subpath.count < $1.subpath.count }
+    // 0.2.0 has a record of each mounted directory, but the outermost one stands for all that is in it.
+    if let nearest, nearest.record.isPath { return nearest }
+    return (lookalike(of: use, in: view) ?? view.volume(named: use.origin.name)).map { ($0, "") } ?? nearest
+  }
+
+  /// 0.2.0 did not record relative paths, and one that begins with `~` differs between machines.
+  private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
+    let deployed = view.service(named: use.spec.name)?.spec.task
+    let mounted = deployed?.container.mount(at: use.mount.target)?.source
+    let isHeld = deployed?.placement.constraints.contains { $0.hasPrefix(Self.constraint) } == true
+    let tail = use.origin.path.split(separator: "/").filter { $0 != "." && $0 != ".." }
+    let candidates = view.volumes.filter { record in
+      let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
+      guard let origin = record.origin, origin.project == use.origin.project else {
+        // `apply` of 0.2.0 stored no project.
+        return isMounted && record.origin == nil && record.isPath && isHeld && record.path.ends(with: tail)
+      }
+      guard origin.path.isEmpty || [origin.path, use.origin.path].allSatisfy({ $0.hasPrefix("..") }) && isMounted,
+        !uses.contains(where: { $0.origin == origin }),
+        !uses.contains(where: { $0.source == record.path && $0.origin != use.origin })
+      else { return false }
+      guard record.isPath else { return isMounted && record.name.dropLast(8) == use.origin.name.dropLast(8) }
+      if record.path == use.source { return true }
+      return tail.isEmpty || !origin.path.isEmpty ? isMounted : record.path.ends(with: tail)
+    }
+    return candidates.min { ($0.path == mounted ? 0 : 1, $0.path.count, $0.id) < ($1.path == mounted ? 0 : 1, $1.path.count, $1.id) }
+  }
+
+  private func isReplaced(_ record: ClusterVolume, subpath: String, by use: Use, in view: StoreView) -> Bool {
+    guard subpath.isEmpty else { return false }
+    guard record.isPath else {
+      let isUnused = !record.hasData && record.bindings == 0 && plan.survey.copy(of: record) == nil
+      return isUnused && plan.localNode != nil && view.volume(record.id)?.meta.version != 0
+    }
+    if record.nodeID == plan.localNode, record.path == use.source { return false }
+    // The checkout has been moved, with the data in it.
+    let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
+    return use.mount.usesLocal || isMoved && use.mount.hasContent
+  }
+
+  /// The directory stays known as an absolute path, which the plan then reports as left behind.
+  private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
+    let users = record.lastUsers.map(\.service)
+    try transaction.unpin(users, from: node)
+    let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
+    guard twins.isEmpty else { return try transaction.remove(record) }
+    var record = record
+    record.name = record.path
+    record.origin = nil
+    try transaction.put(record)
+  }
+
+  /// - Parameter isFresh: nothing that the nodes remember is taken.
+  private mutating func create(
+    for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction, isFresh: Bool = false
+  ) throws -> ClusterVolume {
+    let view = transaction.view
+    var record = ClusterVolume(id: .random(), name: use.origin.name)
+    let stray = isFresh ? nil : plan.survey.strays(in: view) { $0.name == record.name }.first
+    if let stray, !stray.copy.path.isEmpty {
+      record = directory(stray.copy.path, on: stray.node, in: view)
+      record.hasData = true
+      findings.append(record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
+    } else if !isFresh, stray == nil, let (path, node) = parentOfRecord(use, in: view) {
+      record = directory(path, on: node, in: view)
+    } else if stray == nil, let node = plan.localNode, canRun(spec, on: node, in: view) {
+      record = directory(use.source, on: node, in: view)
+      record.hasData = record.hasData || use.mount.hasContent
+    } else {
+      record.labels[ServiceSpec.stackLabel] = spec.stack
+      if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
+    }
+    record.name = use.origin.name
+    record.origin = use.origin
+    try record.validate()
+    try transaction.put(record)
+    let created = ObjectName(.volume, record.name)
+    if !record.isPath { findings.append(Finding(.created, created)) }
+    return record
+  }
+
+  /// The record that the path has as an absolute one, or a new one.
+  private func directory(_ path: String, on node: NodeID, in view: StoreView) -> ClusterVolume {
+    PathRecords(view.volumes)[path].first { $0.nodeID == node && $0.name == path }
+      ?? ClusterVolume(id: .random(), path: path, on: node)
+  }
+
+  /// Where `./data` is, if `./data/db` is a directory on a node.
+  private func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
+    for record in view.volumes.sorted(by: { $0.name < $1.name }) where record.isPath {
+      guard let origin = record.origin, origin.project == use.origin.project, let node = record.nodeID,
+        let below = use.origin.path.subpath(to: origin.path), record.path.hasSuffix("/\(below)")
+      else { continue }
+      return (String(record.path.dropLast(below.count + 1)), node)
+    }
+    return nil
+  }
+
+  private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
+    let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
+    return spec.allows(node, in: view) && homes.allSatisfy { $0 == node }
+  }
+
+  private mutating func rewrite(_ use: Use, as record: ClusterVolume, subpath: String, in spec: inout ServiceSpec) {
+    guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return }
+    var mount = spec.task.container.mounts[index]
+    var subpath = subpath
+    if let node = record.nodeID, record.isPath {
+      mount.source = subpath.isEmpty ? record.path : "\(record.path)/\(subpath)"
+      let constraint = Self.constraint + node.rawValue
+      if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
+      let place = "\(use.text) is \(mount.source) on node \(node), so the service runs there"
+      if use.mount.hasContent, node != plan.localNode || mount.source != use.source {
+        let advice = "the files in \(use.source) are not used; to use them instead, deploy with --use-local"
+        findings.append(record.finding(.dataLeftBehind, "\(place); \(advice) \(record.origin?.path ?? "PATH")"))
+      } else {
+        findings.append(record.finding(record.hasData ? .dataKept : .dataNew, place))
+      }
+    } else {
+      if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.source.lastComponent }
+      mount = Mount(kind: .volume, source: record.name, target: mount.target, readOnly: mount.readOnly)
+      mount.noCopy = true
+      mount.subpath = subpath
+      let start = record.hasData || !use.mount.hasContent ? "" : ", which starts with a copy of it"
+      findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(use.text) is the volume \(record.name)\(start)"))
+    }
+    spec.task.container.mounts[index] = mount
+    resolved.append(ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath))
+  }
+}
+
+extension String {
+  fileprivate var lastComponent: String { split(separator: "/").last.map(String.init) ?? "" }
+
+  fileprivate func ends(with components: [Substring]) -> Bool {
+    split(separator: "/").suffix(components.count).elementsEqual(components)
+  }
+
+  /// `db` from `./data` to `./data/db`; nil unless the other relative path is below this one.
+  fileprivate func subpath(to other: String) -> String? {
+    guard !isEmpty, other.hasPrefix(self + "/") else { return nil }
+    let rest = other.dropFirst(count + 1)
+    return rest.split(separator: "/").contains("..") ? nil : String(rest)
+  }
+}
