@@ -13,9 +13,12 @@ enum Program {
   /// - Parameters:
   ///   - what: for the error: `copy volume data`.
   ///   - tolerated: an exit status besides 0 that is no failure.
+  ///   - package: what to install when the program is missing.
+  ///   - failure: makes the error from the program's own words.
   static func run(
-    _ name: String, _ arguments: [String], to what: String, tolerating tolerated: Int32 = 0, input: @escaping ArchiveSource = { _ in },
-    output: ArchiveWriter = { _ in }
+    _ name: String, _ arguments: [String], to what: String, tolerating tolerated: Int32 = 0,
+    package: String = "GNU tar and coreutils", failure: ((String) -> WarrenError)? = nil,
+    input: @escaping ArchiveSource = { _ in }, output: ArchiveWriter = { _ in }
   ) async throws {
     let result: ExecutionResult<String, SequenceOutput, SequenceOutput>
     do {
@@ -34,19 +37,25 @@ enum Program {
       }
     } catch let error as SubprocessError {
       try Task.checkCancellation()
-      throw WarrenError(.failedPrecondition, "cannot \(what); \(name) did not run; install GNU tar and coreutils", cause: error)
+      throw WarrenError(.failedPrecondition, "cannot \(what); \(name) did not run; install \(package)", cause: error)
     }
     try Task.checkCancellation()
     if result.terminationStatus.isSuccess || result.terminationStatus == .exited(tolerated) { return }
+    if let failure { throw failure(result.closureResult) }
     let isFull = ["No space left", "quota exceeded", "Wrote only"].contains(where: result.closureResult.contains)
     throw WarrenError(
       isFull ? .resourceExhausted : .failedPrecondition,
       "cannot \(what); " + (isFull ? "the node's disk is full; free some space, then try again" : result.closureResult))
   }
 
-  static func text(_ name: String, _ arguments: [String], to what: String, tolerating tolerated: Int32 = 0) async throws -> String {
+  static func text(
+    _ name: String, _ arguments: [String], to what: String, tolerating tolerated: Int32 = 0, input: String = ""
+  ) async throws -> String {
     let bytes = Mutex<[UInt8]>([])
-    try await run(name, arguments, to: what, tolerating: tolerated, output: { piece in bytes.withLock { $0 += piece } })
+    try await run(
+      name, arguments, to: what, tolerating: tolerated,
+      input: { if !input.isEmpty { try await $0(Array(input.utf8)) } },
+      output: { piece in bytes.withLock { $0 += piece } })
     return bytes.withLock { String(decoding: $0, as: UTF8.self) }
   }
 

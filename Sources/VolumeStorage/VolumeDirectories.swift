@@ -4,13 +4,16 @@ import Foundation
 
 /// The data of a node's volumes:
 ///
-///     ID/name       the volume's name, for when the cluster no longer knows it
-///     ID/data/      what containers mount
-///     ID.partial/   being made
-///     ID.deleted/   being deleted
-///     ID.filling    its copy of an image's files is not complete
+///     ID/name         the volume's name, for when the cluster no longer knows it
+///     ID/record.json  a `StoredRecord`; 0.2.0 wrote none
+///     ID/data/        what containers mount
+///     ID.partial/     being made
+///     ID.trash/       `ID/` in the trash, where the file `age` counts its seconds there
+///     ID.deleted/     being deleted
+///     ID.filling      its copy of an image's files is not complete
+///     ID.path         a `StoredRecord` of a path that the node has mounted
 ///
-/// `ID/` appears and disappears by one rename, and only `delete` removes one.
+/// `ID/` appears and disappears by one rename. 0.2.0 ignores the names that it does not know.
 package struct VolumeDirectories: Sendable {
   let root: String
   /// Left by a crash. Listed once, before anything new is begun.
@@ -20,6 +23,8 @@ package struct VolumeDirectories: Sendable {
     self.root = root
     leftovers = Self.names(in: root).filter { $0.hasSuffix(".partial") || $0.hasSuffix(".deleted") }
   }
+
+  package var trash: VolumeTrash { VolumeTrash(directories: self) }
 
   package func removeLeftovers() async throws {
     for name in leftovers { try await remove("\(root)/\(name)") }
@@ -38,20 +43,58 @@ package struct VolumeDirectories: Sendable {
 
   package func list(_ only: String?, withSizes: Bool) async -> [VolumeCopy] {
     let ids = (only.map { [$0] } ?? Self.names(in: root)).filter(exists).sorted()
-    let sizes = withSizes && !ids.isEmpty ? await sizes(of: only.map { "\(root)/\($0)" }) : [:]
-    return ids.map { id in
-      let name = (try? String(contentsOfFile: "\(root)/\(id)/name", encoding: .utf8)) ?? id
-      return VolumeCopy(dataID: id, name: name.clipped(toBytes: 256), sizeBytes: sizes["\(root)/\(id)/data"])
+    let copies = ids.map { id in
+      var copy = Self.describe(id, at: "\(root)/\(id)")
+      // A crash can leave it in the record of a directory that is not in the trash.
+      copy.deletedAt = nil
+      return copy
     }
+    return withSizes ? await measure(copies) : copies
   }
 
-  /// By path. Empty when that takes too long.
-  private func sizes(of directory: String?) async -> [String: Int64] {
-    let arguments = ["--block-size=1", "--one-file-system", "--null", "--max-depth=\(directory == nil ? 2 : 1)", directory ?? root]
+  static func describe(_ id: String, at path: String) -> VolumeCopy {
+    var copy = record(id, at: path).copy(id)
+    copy.isEmpty = (try? firstNames(1, in: "\(path)/data"))?.isEmpty == true
+    return copy
+  }
+
+  private static func record(_ id: String, at path: String) -> StoredRecord {
+    if let record = StoredRecord.read("\(path)/record.json") { return record }
+    let name = (try? String(contentsOfFile: "\(path)/name", encoding: .utf8)) ?? id
+    return StoredRecord(name: name.clipped(toBytes: 256))
+  }
+
+  /// A failure is ignored: on a full disk, tasks must still start and volumes must still go to the trash.
+  func update(_ id: String, _ change: (inout StoredRecord) -> Void) async {
+    guard let path = try? path(id) else { return }
+    var record = Self.record(id, at: path)
+    change(&record)
+    let file = "\(path)/record.json"
+    guard record != StoredRecord.read(file) else { return }
+    // In a task of its own, so that a cancelled update cannot overlap the next.
+    await Task { [record] in try? await onOwnThread { try record.write(to: file) } }.value
+  }
+
+  /// Adds the sizes, unless that takes too long.
+  /// - Parameter suffix: of the directories' names.
+  func measure(_ copies: [VolumeCopy], suffix: String = "") async -> [VolumeCopy] {
+    if copies.isEmpty { return [] }
+    let paths = copies.map { "\(root)/\($0.dataID)\(suffix)/data" }
+    let arguments = ["--block-size=1", "--one-file-system", "--null", "--summarize", "--files0-from=-"]
+    let list = paths.joined(separator: "\0")
     // du exits with 1 when a file disappears.
-    let text = try? await withDeadline(.seconds(10)) { try await Program.text("du", arguments, to: "measure volumes", tolerating: 1) }
+    let text = try? await withDeadline(.seconds(10)) {
+      try await Program.text("du", arguments, to: "measure volumes", tolerating: 1, input: list)
+    }
     let rows = (text ?? "").split(separator: "\0").map { $0.split(separator: "\t", maxSplits: 1) }
-    return rows.reduce(into: [:]) { sizes, row in if row.count == 2 { sizes[String(row[1])] = Int64(row[0]) } }
+    let sizes: [String: Int64] = rows.reduce(into: [:]) { sizes, row in
+      if row.count == 2 { sizes[String(row[1])] = Int64(row[0]) }
+    }
+    return zip(copies, paths).map { copy, path in
+      var copy = copy
+      copy.sizeBytes = sizes[path]
+      return copy
+    }
   }
 
   /// Durable when it returns.
@@ -71,7 +114,12 @@ package struct VolumeDirectories: Sendable {
       // Also when it was cancelled.
       await Task { try? await remove(partial) }.value
       if error is WarrenError || error is CancellationError { throw error }
-      throw WarrenError(.failedPrecondition, "cannot make volume \(name) in \(root); \(error.localizedDescription); check that disk", cause: error)
+      let isFull = (error as? CocoaError)?.code == .fileWriteOutOfSpace || (error as? POSIXError)?.code == .ENOSPC
+      let reason =
+        isFull ? "the node's disk is full; free some space" : "\(error.localizedDescription); check that disk"
+      throw WarrenError(
+        isFull ? .resourceExhausted : .failedPrecondition, "cannot make volume \(name) in \(root); \(reason)",
+        cause: error)
     }
   }
 
@@ -79,23 +127,46 @@ package struct VolumeDirectories: Sendable {
     try await Tar.archive(try existing(id), mayChange: mayChange, to: write)
   }
 
-  package func `import`(_ id: String, name: String, from archive: @escaping ArchiveSource) async throws {
-    try await make(id, name: name) { data in
-      try await Tar.extract(archive, into: data)
-      try await Self.syncFileSystem(of: data)
+  /// - Returns: remarks about the archive, for people.
+  @discardableResult
+  package func `import`(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
+    let replaced = try request.replaces.map { exists($0) ? try data($0) : "\(try trash.path($0))/data" }
+    var remarks: [String] = []
+    do {
+      try await make(request.volume.dataID, name: request.volume.name) { data in
+        let unpacked = UnpackedArchive(directory: data, summary: try await Tar.extract(archive, into: data))
+        remarks = try unpacked.arrange(stripping: request.stripComponents, replacing: replaced)
+        try await onOwnThread { try StoredRecord(request.volume).write(to: "\(data)/../record.json") }
+        try await Self.syncFileSystem(of: data)
+      }
+    } catch let error as WarrenError where error.code == .resourceExhausted {
+      guard let advice = await trash.advice() else { throw error }
+      throw WarrenError(.resourceExhausted, "\(error.message); \(advice)", cause: error)
     }
+    return remarks
   }
 
   package func checksum(_ id: String) async throws -> String { try await Tar.checksum(of: try existing(id)) }
 
+  /// Also from the trash, and the note of a path.
   package func delete(_ id: String) async throws {
     let path = try path(id)
     unlink("\(path).filling")
-    guard rename(path, "\(path).deleted") == 0 else {
-      if errno == ENOENT { return }
+    unlink(try PathNotes(directories: self).file(id))
+    try await discard(path)
+    try await discard(try trash.path(id))
+  }
+
+  /// - Returns: false when it was not there.
+  @discardableResult
+  func discard(_ path: String) async throws -> Bool {
+    let aside = "\(root)/\(VolumeID.random()).deleted"
+    guard rename(path, aside) == 0 else {
+      if errno == ENOENT { return false }
       throw WarrenError(.failedPrecondition, "cannot delete \(path); \(String(cString: strerror(errno))); check that disk")
     }
-    try await Task { try await remove("\(path).deleted") }.value
+    try await Task { try await remove(aside) }.value
+    return true
   }
 
   private func existing(_ id: String) throws(WarrenError) -> String {
@@ -109,13 +180,13 @@ package struct VolumeDirectories: Sendable {
 
   static func names(in directory: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] }
 
-  static func sync(_ paths: [String]) async throws {
-    try await onOwnThread {
-      for path in paths {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        defer { close(descriptor) }
-        guard descriptor >= 0, fsync(descriptor) == 0 else { throw syncFailure(path, errno) }
-      }
+  static func sync(_ paths: [String]) async throws { try await onOwnThread { try syncBlocking(paths) } }
+
+  static func syncBlocking(_ paths: [String]) throws {
+    for path in paths {
+      let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+      defer { close(descriptor) }
+      guard descriptor >= 0, fsync(descriptor) == 0 else { throw syncFailure(path, errno) }
     }
   }
 
@@ -125,6 +196,8 @@ package struct VolumeDirectories: Sendable {
   }
 
   private static func syncFailure(_ path: String, _ code: Int32) -> WarrenError {
-    WarrenError(.failedPrecondition, "cannot write \(path) to its disk; \(String(cString: strerror(code))); check that disk")
+    WarrenError(
+      code == ENOSPC ? .resourceExhausted : .failedPrecondition,
+      "cannot write \(path) to its disk; \(String(cString: strerror(code))); check that disk")
   }
 }

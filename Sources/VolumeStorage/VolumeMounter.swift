@@ -6,19 +6,19 @@ package actor VolumeMounter {
   /// Runs its argument with the path of a directory of the image, or with nil if the image has none there.
   package typealias ImageDirectory = @Sendable (_ path: String, _ body: @Sendable (String?) async throws -> Void) async throws -> Void
 
-  private static let mountTimeout = Duration.seconds(30)
+  static let mountTimeout = Duration.seconds(30)
 
   package nonisolated let directories: VolumeDirectories
   /// For mount points. Not in the data directory, where `rm -r` would reach into a file server.
   private let runDirectory: String
-  private let timeout: Duration
+  private let calls: TimedCalls
   /// The volumes that are being prepared, each with those who wait for their turn.
   private var busy: [String: [AsyncStream<Never>.Continuation]] = [:]
-  /// Volumes with a system call that has timed out and not returned. Another would only hang as well.
-  private var hanging: Set<String> = []
 
   package init(directories: VolumeDirectories, runDirectory: String, timeout: Duration? = nil) {
-    (self.directories, self.runDirectory, self.timeout) = (directories, runDirectory, timeout ?? Self.mountTimeout)
+    self.directories = directories
+    self.runDirectory = runDirectory
+    calls = TimedCalls(timeout: timeout ?? Self.mountTimeout)
     // Of a daemon that was killed while it created a container.
     for name in VolumeDirectories.names(in: runDirectory) where name.contains(".") {
       // Its server may be gone.
@@ -67,6 +67,8 @@ package actor VolumeMounter {
       do { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755]) } catch {
         throw WarrenError(.failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
+      // Else a power cut could undo it but keep its note, and the path would count as lost.
+      try? VolumeDirectories.syncBlocking([path, "\(path)/.."])
     }
   }
 
@@ -91,15 +93,8 @@ package actor VolumeMounter {
     try Task.checkCancellation()
     if !binding.options.isEmpty {
       try await mount(binding, on: path)
-    } else if !directories.exists(id) {
-      // An anonymous volume does not stop a failover either.
-      guard binding.isNew && !task.status.hasMountedVolumes || binding.isAnonymous && !task.spec.pinsSlots else {
-        throw WarrenError(
-          .dataLoss,
-          "the data of volume \(binding.name) is not on this node; if 'warren volume list' shows it as unknown, adopt it; "
-            + "'warren volume release \(binding.name)' starts without it")
-      }
-      try await directories.make(id, name: binding.name)
+    } else {
+      try await directories.provide(binding, for: task)
     }
     let copies =
       task.spec.container.mount(at: binding.target).map { !$0.noCopy && $0.subpath.isEmpty } != false && !binding.options.mountOptions.contains("ro")
@@ -154,24 +149,8 @@ package actor VolumeMounter {
   private func limited<Value: Sendable>(
     _ key: String, _ what: String, abandoned: @escaping @Sendable () -> Void = {}, _ work: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
-    let silence = WarrenError(.failedPrecondition, "\(what) does not answer; check it and the network")
-    if hanging.contains(key) { throw silence }
-    let late: @Sendable () -> Void = {
-      abandoned()
-      Task { await self.returned(key) }
-    }
-    do { return try await withDeadline(timeout) { try await onOwnThread(abandoned: late, work) } } catch is DeadlineExceeded {
-      hanging.insert(key)
-      // It may have returned just now, and a name must not stay blocked for that.
-      Task {
-        try? await Task.sleep(for: timeout * 10)
-        returned(key)
-      }
-      throw silence
-    }
+    try await calls.run(key, what, abandoned: abandoned, work)
   }
-
-  private func returned(_ key: String) { hanging.remove(key) }
 
   /// A container may have put a symbolic link there, which must not lead out of the volume.
   private static func resolve(_ subpath: String, in root: String, of volume: String) throws -> String {

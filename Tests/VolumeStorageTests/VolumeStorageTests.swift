@@ -19,6 +19,8 @@ import Testing
     { [base] write in try await Program.run("sh", ["-ec", "cd \(base); \(script)"], to: "make an archive", output: write) }
   }
 
+  private func request(_ id: String) -> VolumeImport { VolumeImport(VolumeCopy(dataID: id, name: "data")) }
+
   private func task(_ volume: ClusterVolume) -> ClusterTask {
     var task = ClusterTask(id: "t", serviceID: "s", serviceName: "db", slot: 1, revision: 1, spec: TaskSpec(container: ContainerSpec(image: "x")))
     task.volumes = [VolumeBinding(volume, at: "/data", pins: true)]
@@ -34,7 +36,9 @@ import Testing
   @Test func aCopyKeepsModesLinksAndHoles() async throws {
     try await directories.make("a", name: "data")
     try await shell("cd volumes/a/data; echo x >f; chmod 4750 f; ln f hard; ln -s /etc/passwd soft; mkfifo pipe; truncate -s 64M holes; chmod 710 .")
-    try await directories.import("b", name: "data") { [directories] in try await directories.export("a", mayChange: false, to: $0) }
+    try await directories.import(request("b")) { [directories] in
+      try await directories.export("a", mayChange: false, to: $0)
+    }
     let listing = "find . -printf '%p %M %n %l %b %T@\\n' | sort"
     #expect(try await shell("cd volumes/b/data; \(listing)") == shell("cd volumes/a/data; \(listing)"))
     #expect(try await directories.checksum("a") == directories.checksum("b"))
@@ -46,7 +50,7 @@ import Testing
   @Test(arguments: ["tar -C in -c .", "tar -C in -cz .", "tar -C in -c --format=ustar -b1 f"])
   func archivesAreImported(_ command: String) async throws {
     try await shell("mkdir in; echo x >in/f")
-    try await directories.import("a", name: "data", from: output(of: command))
+    try await directories.import(request("a"), from: output(of: command))
     #expect(try await shell("cat volumes/a/data/f") == "x\n")
   }
 
@@ -56,7 +60,9 @@ import Testing
   ])
   func aBadArchiveLeavesNothing(_ command: String) async throws {
     try await shell("mkdir in out; echo x >in/f; echo y >in/g; ln -s $PWD/out in/link")
-    await #expect(throws: WarrenError.self) { try await self.directories.import("a", name: "data", from: self.output(of: command)) }
+    await #expect(throws: WarrenError.self) {
+      try await self.directories.import(self.request("a"), from: self.output(of: command))
+    }
     #expect(try await shell("find out volumes -mindepth 1") == "")
   }
 

@@ -73,7 +73,7 @@ struct WorkerNode: Service {
       configuration: place, client: client, containers: containers,
       images: images, network: network, logger: logger)
     let volumes = VolumeReconciler(
-      directory: "\(data)/volumes", runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)",
+      directory: "\(data)/volumes", runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
       checkBinds: { [containers] in try await containers.checkMounts($0) })
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),

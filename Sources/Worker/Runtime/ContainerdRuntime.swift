@@ -70,7 +70,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     let image = try inputs.image.prepared("image").prepared
     var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.pinnableDigest)
-    created.hasVolumes = !inputs.volumes.isEmpty
+    created.hasVolumes = !inputs.volumes.isEmpty || !container.task.paths.isEmpty
     created.anonymousVolumes = inputs.volumes.filter(\.isAnonymous).map(\.target)
     created.exposedPorts = Array(image.config.exposedPorts.filter { ExposedPort($0) != nil }.prefix(ExposedPort.mostOfImage))
     try await containerStore.create(try recipe(container, image, inputs, created))

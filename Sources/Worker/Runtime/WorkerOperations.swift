@@ -7,6 +7,7 @@ package struct WorkerOperations: NodeOperations {
   private let agent: Agent
   private let runtime: ContainerdRuntime
   private let volumes: VolumeMounter
+  private let paths: PathGuard
   private let cluster: ClusterRouting?
   private let now: @Sendable () -> Timestamp
 
@@ -18,6 +19,7 @@ package struct WorkerOperations: NodeOperations {
     self.agent = agent
     self.runtime = runtime
     self.volumes = volumes.mounter
+    paths = volumes.paths
     self.cluster = cluster
   }
 
@@ -103,15 +105,26 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
-    try await volumes.directories.import(request.volume.dataID, name: request.volume.name, from: archive)
-    return []
+    try await volumes.directories.import(request, from: archive)
   }
 
-  package func trashVolume(_ volume: VolumeCopy) async throws { throw Self.noTrash }
-  package func restoreVolume(_ data: String) async throws { throw Self.noTrash }
-  package func listTrash(withSizes: Bool) async throws -> [VolumeCopy] { throw Self.noTrash }
-  package func surveyData(paths: [String]) async throws -> NodeData { throw Self.noTrash }
-  private static let noTrash = WarrenError(.unimplemented, "this node has no trash; upgrade Warren there")
+  package func trashVolume(_ volume: VolumeCopy) async throws {
+    try await agent.awaitRelease(of: volume.dataID)
+    try await volumes.directories.trash.add(volume)
+  }
+
+  package func restoreVolume(_ data: String) async throws { try await volumes.directories.trash.restore(data) }
+
+  package func listTrash(withSizes: Bool) async -> [VolumeCopy] {
+    await volumes.directories.trash.list(withSizes: withSizes)
+  }
+
+  package func surveyData(paths: [String]) async -> NodeData {
+    var data = await self.paths.survey(paths)
+    data.copies += await listVolumes(nil, withSizes: false)
+    data.copies += await listTrash(withSizes: false)
+    return data
+  }
 
   package func checksum(ofVolume data: String) async throws -> String { try await volumes.directories.checksum(data) }
 

@@ -1,12 +1,13 @@
 package import ClusterModel
 import Containerd
+package import Logging
 import NIOConcurrencyHelpers
 import VolumeStorage
 
-/// Mounts a container's volumes, and checks the sources of its bind mounts.
+/// Mounts a container's volumes, checks the sources of its bind mounts, and empties the trash.
 ///
-/// A task carries its bindings, so this takes no other state. It releases nothing either: data outlives containers, and
-/// the mount of a network volume ends with the container that has it.
+/// A task carries its bindings, so it needs no other state. It releases nothing: data outlives containers, and the
+/// mount of a network volume ends with the container that has it.
 package struct VolumeReconciler: NodeReconciler {
   /// Throws when the source of a bind mount is missing or does not answer.
   package typealias CheckBinds = @Sendable (ContainerSpec) async throws -> Void
@@ -15,7 +16,11 @@ package struct VolumeReconciler: NodeReconciler {
   private static let parallelChecks = 32
 
   let mounter: VolumeMounter
+  let paths: PathGuard
   private let checkBinds: CheckBinds
+  private let logger: Logger
+  /// The paths of tasks that already run. They are noted in the background.
+  private let pathsInUse = AsyncStream<VolumeBinding>.makeStream()
   /// One for each source, so that a file system that hangs delays only the tasks that mount it.
   private let gates = NIOLockedValueBox<[String: Gate]>([:])
 
@@ -24,16 +29,44 @@ package struct VolumeReconciler: NodeReconciler {
   ///   - runDirectory: for mount points. No other node may use it.
   ///   - mountTimeout: nil for the default.
   package init(
-    directory: String, runDirectory: String, mountTimeout: Duration? = nil, checkBinds: @escaping CheckBinds
+    directory: String, runDirectory: String, mountTimeout: Duration? = nil,
+    logger: Logger = Logger(label: "volumes"), checkBinds: @escaping CheckBinds
   ) {
     let directories = VolumeDirectories(root: directory)
     mounter = VolumeMounter(directories: directories, runDirectory: runDirectory, timeout: mountTimeout)
+    paths = PathGuard(directories: directories, timeout: mountTimeout)
     self.checkBinds = checkBinds
+    self.logger = logger
+  }
+
+  /// A task that 0.2.0 started may next start after a reboot. By then the mount point of its path must be known.
+  package func take(_ state: Assignment) async {
+    for task in state.tasks.updated where task.status.state == .running && !task.awaitsVerification {
+      for binding in task.paths + task.volumes where binding.hostPath != nil && !paths.hasNote(of: binding) {
+        pathsInUse.continuation.yield(binding)
+      }
+    }
+  }
+
+  package func run() async {
+    let trash = mounter.directories.trash
+    let collector = TrashCollector(trash: trash, logger: logger) { DiskSpace(of: trash.root)?.isLow == true }
+    await withDiscardingTaskGroup { group in
+      group.addTask { await collector.run() }
+      for await binding in pathsInUse.stream { group.addTask { await note(binding) } }
+    }
   }
 
   package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
     let task = request.container.task
     let image = try request.inputs.image.prepared("image")
+    // All of them before any is created, which could put a directory into an empty mount point.
+    for binding in task.paths + task.volumes {
+      guard let path = binding.hostPath else { continue }
+      try await reportingDelay("waiting for the file system of \(path)", to: request.progress) {
+        try await paths.check(binding, of: task)
+      }
+    }
     // One source may be a parent of another, so those that are created come first.
     let binds = task.spec.container.mounts.filter { $0.kind == .bind }
     for mount in binds.filter(\.createsSource) + binds.filter({ !$0.createsSource }) {
@@ -51,6 +84,7 @@ package struct VolumeReconciler: NodeReconciler {
       var inputs = request.inputs
       inputs.mounts += $0
       inputs.volumes = bindings
+      for binding in task.paths + task.volumes { await note(binding) }
       return try await create(inputs)
     }
   }
@@ -58,6 +92,14 @@ package struct VolumeReconciler: NodeReconciler {
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {
     // The next sweep tries again. A leftover must not keep the worker from starting.
     try? await mounter.directories.removeLeftovers()
+  }
+
+  /// A full disk must not keep a task from starting.
+  private func note(_ binding: VolumeBinding) async {
+    do { try await paths.note(binding) } catch {
+      if Task.isCancelled { return }
+      logger.warning("volume.path-not-noted", metadata: ["name": "\(binding.name)", "error": "\(error)"])
+    }
   }
 
   private func prepareSource(of mount: Mount, in spec: ContainerSpec) async throws {

@@ -1,0 +1,123 @@
+package import ClusterModel
+import Foundation
+
+/// Remembers the paths that held data on this node, so that no task starts on an empty directory in their place.
+package struct PathGuard: Sendable {
+  /// Each takes a thread.
+  private static let mostSurveyedPaths = 1024
+  private static let surveyTimeout = Duration.seconds(3)
+
+  private let notes: PathNotes
+  private let calls: TimedCalls
+  private let surveys = TimedCalls(timeout: surveyTimeout)
+
+  /// - Parameter timeout: for a file system that does not answer; nil for the default.
+  package init(directories: VolumeDirectories, timeout: Duration? = nil) {
+    notes = PathNotes(directories: directories)
+    calls = TimedCalls(timeout: timeout ?? VolumeMounter.mountTimeout)
+  }
+
+  /// Does nothing for a binding without a path on the node, and for a path that has not been used yet.
+  /// - Throws: `dataLoss` when the path had data and is missing, or is empty because its file system is not mounted.
+  package func check(_ binding: VolumeBinding, of task: ClusterTask) async throws {
+    guard let path = binding.hostPath else { return }
+    guard !binding.isNew || task.status.hasMountedVolumes || notes.contains(binding.dataID) else { return }
+    let mountPoint = notes.read(binding.dataID).flatMap { $0.path == path ? $0.mountPoint : nil }
+    let state = try await calls.run(path, "the file system of \(path)") { try Self.state(of: path) }
+    let subject = binding.path.isEmpty ? "\(path), the device of volume \(binding.name)," : path
+    let redeploy = "deploy again ('warren service update \(task.serviceName) --force')"
+    if state == .missing {
+      let isCreated = task.spec.container.mount(at: binding.target)?.createsSource == true
+      throw WarrenError(
+        .dataLoss,
+        "\(subject) had data and is missing; its disk may not be mounted; "
+          + "mount it, or \(isCreated ? redeploy : "create the path") to start with an empty one")
+    }
+    if state == .empty, let mountPoint, try !MountTable.current().mountPoints.contains(mountPoint) {
+      throw WarrenError(
+        .dataLoss,
+        "\(subject) had data and is empty; its disk may not be mounted at \(mountPoint); "
+          + "mount it, or \(redeploy) to start with an empty one")
+    }
+  }
+
+  /// Notes that the binding's path is in use, if it has one that exists.
+  package func note(_ binding: VolumeBinding) async throws {
+    guard let path = binding.hostPath else { return }
+    let found = try await calls.run(path, "the file system of \(path)") {
+      try MountTable.current().mountPoint(holding: path)
+    }
+    guard let found else { return }
+    try await onOwnThread { [notes] in
+      try notes.update(binding.dataID) { old in
+        var note = StoredRecord(name: binding.name)
+        note.path = path
+        note.usedAt = old?.usedAt
+        note.noteUse(at: binding.boundAt)
+        note.mountPoint = found
+        note.isDevice = binding.path.isEmpty ? true : nil
+        return note
+      }
+    }
+  }
+
+  package func hasNote(of binding: VolumeBinding) -> Bool { notes.contains(binding.dataID) }
+
+  /// The paths that this node has mounted, and the state of the given ones. The devices of volumes are not listed.
+  package func survey(_ paths: [String]) async -> NodeData {
+    let all = notes.all()
+    var data = NodeData()
+    data.copies = all.filter { $0.value.isDevice != true }.map { $1.copy($0) }.sorted { $0.dataID < $1.dataID }
+    // A path that was made again has several notes. The latest counts.
+    var lastMountPoints: [String: String] = [:]
+    for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {
+      if let path = note.path { lastMountPoints[path] = note.mountPoint }
+    }
+    data.paths = await states(of: paths)
+    // After the paths were opened, which mounts those of an automounter.
+    guard let mounted = try? MountTable.current().mountPoints else { return data }
+    for (path, state) in data.paths where state == .empty {
+      if let point = lastMountPoints[path.normalisedPath], !mounted.contains(point) { data.paths[path] = .missing }
+    }
+    return data
+  }
+
+  private func states(of paths: [String]) async -> [String: NodeData.PathState] {
+    await withTaskGroup(of: [String: NodeData.PathState].self) { group in
+      for path in Set(paths.prefix(Self.mostSurveyedPaths)) where path.hasPrefix("/") {
+        group.addTask {
+          let state = try? await surveys.run(path, path) { try Self.state(of: path) }
+          return state.map { [path: $0] } ?? [:]
+        }
+      }
+      var states: [String: NodeData.PathState] = [:]
+      for await state in group { states.merge(state) { $1 } }
+      return states
+    }
+  }
+
+  /// Blocks.
+  private static func state(of path: String) throws -> NodeData.PathState {
+    do {
+      // mkfs makes lost+found.
+      return try firstNames(2, in: path).allSatisfy { $0 == "lost+found" } ? .empty : .hasContent
+    } catch {
+      if error.code == .ENOENT { return .missing }
+      // A directory that root may not read, as on NFS, can still be mounted, and so can a file.
+      if [.ENOTDIR, .EACCES].contains(error.code) {
+        if access(path, F_OK) == 0 { return .hasContent }
+        if errno != EACCES { return .missing }
+      }
+      let reason = String(cString: strerror(error.code.rawValue))
+      throw WarrenError(.failedPrecondition, "cannot read \(path) on this node; \(reason); check its disk")
+    }
+  }
+}
+
+extension VolumeBinding {
+  /// The user's directory or file on the node: the path, or the device of a volume with `o=bind`.
+  package var hostPath: String? {
+    if !path.isEmpty { return path.normalisedPath }
+    return options.mountOptions.contains { $0 == "bind" || $0 == "rbind" } ? options.device.normalisedPath : nil
+  }
+}

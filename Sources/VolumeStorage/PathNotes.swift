@@ -1,0 +1,35 @@
+import ClusterModel
+import Foundation
+import Synchronization
+
+/// The files `ID.path`, one for each path that the node has mounted. All calls block.
+struct PathNotes: Sendable {
+  private static let suffix = ".path"
+  /// Several tasks may mount one path at once.
+  private static let updates = Mutex(())
+
+  let directories: VolumeDirectories
+
+  func file(_ id: String) throws(WarrenError) -> String { try directories.path(id) + Self.suffix }
+
+  /// Also when the note is damaged.
+  func contains(_ id: String) -> Bool { (try? file(id)).map { access($0, F_OK) == 0 } ?? false }
+  func read(_ id: String) -> StoredRecord? { (try? file(id)).flatMap(StoredRecord.read) }
+
+  /// By the id of their data.
+  func all() -> [String: StoredRecord] {
+    let names = VolumeDirectories.names(in: directories.root).filter { $0.hasSuffix(Self.suffix) }
+    return names.map { String($0.dropLast(Self.suffix.count)) }.reduce(into: [:]) { $0[$1] = read($1) }
+  }
+
+  func update(_ id: String, _ change: (StoredRecord?) -> StoredRecord) throws {
+    try Self.updates.withLock { _ in
+      let old = read(id)
+      let new = change(old)
+      guard new != old else { return }
+      try FileManager.default.createDirectory(
+        atPath: directories.root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try new.write(to: file(id))
+    }
+  }
+}

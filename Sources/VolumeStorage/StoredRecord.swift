@@ -1,0 +1,88 @@
+import ClusterModel
+import Foundation
+
+/// The JSON file in which a node keeps what it knows of a volume or a path.
+///
+/// It only describes data. Whether the data exists never depends on it, so a damaged file counts as absent.
+struct StoredRecord: Codable, Equatable, Sendable {
+  struct Owner: Codable, Equatable, Sendable {
+    var serviceID: String
+    var serviceName: String
+    var slot: Int
+    var target: String
+    var isSuperseded = false
+    var isRenewed = false
+  }
+
+  struct Origin: Codable, Equatable, Sendable {
+    var project: String
+    var path: String
+  }
+
+  /// Raised only when a key changes its meaning. Readers ignore keys that they do not know.
+  private static let currentVersion = 1
+
+  private(set) var version = currentVersion
+  var name: String
+  var path: String?
+  var labels: [String: String]?
+  var owner: Owner?
+  var origin: Origin?
+  /// Nanoseconds since 1970.
+  var usedAt: Int64?
+  var deletedAt: Int64?
+  /// Of the file system that held `path` at its last use.
+  var mountPoint: String?
+  /// `path` is the device of a volume with `o=bind`.
+  var isDevice: Bool?
+
+  mutating func noteUse(at time: Timestamp?) {
+    usedAt = [usedAt, time?.nanosecondsSinceEpoch].compactMap(\.self).max()
+  }
+
+  static func read(_ file: String) -> StoredRecord? {
+    guard let bytes = try? Data(contentsOf: URL(filePath: file)) else { return nil }
+    let record = try? JSONDecoder().decode(Self.self, from: bytes)
+    return record?.version == currentVersion ? record : nil
+  }
+
+  /// Blocks until it is on the disk.
+  func write(to file: String) throws {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+    try replaceFile(file, with: encoder.encode(self))
+  }
+
+  func copy(_ dataID: String) -> VolumeCopy {
+    var copy = VolumeCopy(dataID: dataID, name: name)
+    copy.path = path ?? ""
+    copy.labels = labels ?? [:]
+    copy.owner = owner.map {
+      var owner = ClusterVolume.Owner(
+        serviceID: ServiceID($0.serviceID), serviceName: $0.serviceName, slot: $0.slot, target: $0.target)
+      owner.isSuperseded = $0.isSuperseded
+      owner.isRenewed = $0.isRenewed
+      return owner
+    }
+    copy.origin = origin.map { ClusterVolume.Origin(project: $0.project, path: $0.path) }
+    copy.usedAt = usedAt.map(Timestamp.init(nanosecondsSinceEpoch:))
+    copy.deletedAt = deletedAt.map(Timestamp.init(nanosecondsSinceEpoch:))
+    return copy
+  }
+}
+
+extension StoredRecord {
+  init(_ copy: VolumeCopy) {
+    self.init(name: copy.name)
+    path = copy.path.isEmpty ? nil : copy.path
+    labels = copy.labels.isEmpty ? nil : copy.labels
+    owner = copy.owner.map {
+      Owner(
+        serviceID: $0.serviceID.rawValue, serviceName: $0.serviceName, slot: $0.slot, target: $0.target,
+        isSuperseded: $0.isSuperseded, isRenewed: $0.isRenewed)
+    }
+    origin = copy.origin.map { Origin(project: $0.project, path: $0.path) }
+    usedAt = copy.usedAt?.nanosecondsSinceEpoch
+    deletedAt = copy.deletedAt?.nanosecondsSinceEpoch
+  }
+}

@@ -1,0 +1,81 @@
+import AsyncAlgorithms
+import ClusterModel
+import Subprocess
+import Synchronization
+
+extension Tar {
+  /// tar has ended before its input did. Its exit status says why.
+  private struct EndedEarly: Error {}
+
+  private static let magicBytes = 4
+
+  /// The directory must be new. Then nothing is written outside it: tar refuses names with `..`, makes absolute ones
+  /// relative, and makes links that could lead out only at the very end.
+  /// https://www.gnu.org/software/tar/manual/html_node/Integrity.html
+  /// - Throws: `invalidArgument` unless the archive is whole.
+  static func extract(_ archive: @escaping ArchiveSource, into directory: String) async throws -> TarScanner.Summary {
+    let pieces = AsyncThrowingChannel<[UInt8], any Error>()
+    return try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask {
+        do {
+          try await archive { piece in
+            await pieces.send(piece)
+            try Task.checkCancellation()
+          }
+          pieces.finish()
+        } catch { pieces.fail(error) }
+      }
+      defer { group.cancelAll() }
+      var head: [UInt8] = []
+      for try await piece in pieces {
+        head += piece
+        if head.count >= magicBytes { break }
+      }
+      let whole: ArchiveSource = { [head] write in
+        try await write(head)
+        for try await piece in pieces { try await write(piece) }
+      }
+      guard let program = decompressor(for: head) else { return try await unpack(whole, into: directory) }
+      return try await unpack(decompressed(whole, by: program), into: directory)
+    }
+  }
+
+  private static func decompressor(for head: [UInt8]) -> String? {
+    if head.starts(with: [0x1f, 0x8b]) { return "gzip" }
+    // pzstd begins with a skippable frame.
+    let isZstd = head.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) || head.starts(with: [0x50, 0x2a, 0x4d, 0x18])
+    return isZstd ? "zstd" : nil
+  }
+
+  /// Not left to tar, because the scanner needs the uncompressed stream.
+  private static func decompressed(_ archive: @escaping ArchiveSource, by program: String) -> ArchiveSource {
+    { write in
+      try await Program.run(
+        program, ["--decompress", "--stdout"], to: "unpack the archive", package: program,
+        failure: { .badArchive("is cut off or damaged (\($0))", "copy or export it again") }, input: archive,
+        output: write)
+    }
+  }
+
+  private static func unpack(
+    _ archive: @escaping ArchiveSource, into directory: String
+  ) async throws -> TarScanner.Summary {
+    let scanner = Mutex(TarScanner())
+    let input: ArchiveSource = { write in
+      do {
+        try await archive { piece in
+          try scanner.withLock { try $0.scan(piece) }
+          do { try await write(piece) } catch is SubprocessError { throw EndedEarly() }
+        }
+        // Before tar reports the same in its own words.
+        _ = try scanner.withLock { try $0.finish() }
+      } catch is EndedEarly {}
+    }
+    let arguments = [
+      "--extract", "--file=-", "--same-owner", "--same-permissions", "--read-full-records", "--ignore-zeros",
+      "--warning=none", "--directory", directory,
+    ]
+    try await Program.run("tar", arguments + exact, to: "unpack the archive", input: input)
+    return try scanner.withLock { try $0.finish() }
+  }
+}

@@ -1,0 +1,192 @@
+import ClusterModel
+
+/// Follows the headers of an uncompressed tar stream, and skips the files' contents.
+///
+/// GNU tar accepts an empty stream, and one that ends between two members. Only the headers tell the end marker from
+/// a file that ends in zeros. https://www.gnu.org/software/tar/manual/html_node/Standard.html
+struct TarScanner: Sendable {
+  /// How the members of a whole archive are named.
+  struct Summary: Sendable {
+    /// The numbers of components that names have, without `.`. So 0 stands for the member `./`.
+    var depths: Set<Int> = []
+    /// Every name begins with `./`.
+    var hasDotPrefix = true
+  }
+
+  private enum Part {
+    case header
+    /// Continues the header of a sparse file in the old GNU format.
+    case sparseMap(contentBytes: Int)
+    case paxHeader(bytes: Int)
+    case longName(bytes: Int)
+  }
+
+  private static let blockBytes = 512
+  private static let zeros = [UInt8](repeating: 0, count: blockBytes)
+  private static let largestExtendedHeader = 64 << 20
+  private static let otherFormats: [(name: String, magic: [UInt8], advice: String)] = [
+    ("xz", [0xfd, 0x37, 0x7a, 0x58, 0x5a, 0], "pipe it in: xz -dc FILE | warren volume import NAME -"),
+    ("bzip2", Array("BZh".utf8), "pipe it in: bzip2 -dc FILE | warren volume import NAME -"),
+    ("lz4", [0x04, 0x22, 0x4d, 0x18], "pipe it in: lz4 -dc FILE | warren volume import NAME -"),
+    ("zip", [0x50, 0x4b, 3, 4], "unzip it into DIR, then run: tar -C DIR -c . | warren volume import NAME -"),
+  ]
+
+  private var summary = Summary()
+  private var part = Part.header
+  /// What has come of `part`.
+  private var pending: [UInt8] = []
+  private var bytesToSkip = 0
+  private var hasHeader = false
+  /// Since the last header.
+  private var zeroBlocks = 0
+  /// From extended headers, for the next member.
+  private var nextName: [UInt8]?
+  private var nextSize: Int?
+
+  mutating func scan(_ piece: [UInt8]) throws(WarrenError) {
+    var rest = piece[...]
+    while !rest.isEmpty {
+      let skipped = min(bytesToSkip, rest.count)
+      bytesToSkip -= skipped
+      let taken = rest.dropFirst(skipped).prefix(partBytes - pending.count)
+      rest = rest.dropFirst(skipped + taken.count)
+      pending += taken
+      guard pending.count == partBytes else { continue }
+      try read(pending)
+      pending.removeAll(keepingCapacity: true)
+    }
+  }
+
+  /// - Throws: `invalidArgument` unless the stream was a whole archive with at least one member.
+  func finish() throws(WarrenError) -> Summary {
+    if pending.contains(where: { $0 != 0 }), !hasHeader || zeroBlocks >= 2 { throw notAHeader(pending) }
+    if !hasHeader, zeroBlocks == 0 { throw .badArchive("is empty", "check the command that made it") }
+    if hasHeader, zeroBlocks < 2 { throw .badArchive("is cut off", "copy or export it again") }
+    if summary.depths.isEmpty { throw .badArchive("has no members", "check the command that made it") }
+    return summary
+  }
+
+  private var partBytes: Int {
+    switch part {
+    case .header, .sparseMap: Self.blockBytes
+    case .paxHeader(let bytes), .longName(let bytes): Self.padded(bytes)
+    }
+  }
+
+  private mutating func read(_ bytes: [UInt8]) throws(WarrenError) {
+    switch part {
+    case .header: return try readHeader(bytes)
+    case .sparseMap(let contentBytes):
+      if bytes[504] != 0 { return }
+      bytesToSkip = contentBytes
+    case .paxHeader(let count): try readPaxRecords(bytes.prefix(count))
+    case .longName(let count): nextName = Array(bytes.prefix(count).prefix { $0 != 0 })
+    }
+    part = .header
+  }
+
+  private mutating func readHeader(_ block: [UInt8]) throws(WarrenError) {
+    if block == Self.zeros {
+      zeroBlocks += 1
+      return
+    }
+    guard Self.hasValidChecksum(block), let size = Self.number(block[124..<136]) else { throw notAHeader(block) }
+    hasHeader = true
+    zeroBlocks = 0
+    let type = Unicode.Scalar(block[156])
+    switch type {
+    case "x", "X", "L":
+      guard size <= Self.largestExtendedHeader else { throw Self.damaged }
+      if size > 0 { part = type == "L" ? .longName(bytes: size) : .paxHeader(bytes: size) }
+    // A global header, a long link target and a label are no members.
+    case "g", "K", "V": bytesToSkip = Self.padded(size)
+    default:
+      // Links, devices, directories and pipes have no contents, whatever their size is.
+      let contentBytes = ("1"..."6").contains(type) ? 0 : Self.padded(nextSize ?? size)
+      if type == "S", block[482] != 0 {
+        part = .sparseMap(contentBytes: contentBytes)
+      } else {
+        bytesToSkip = contentBytes
+      }
+      addMember(nextName ?? Self.name(in: block))
+      nextName = nil
+      nextSize = nil
+    }
+  }
+
+  private mutating func addMember(_ name: [UInt8]) {
+    let components = name.split(separator: UInt8(ascii: "/"))
+    let dot = [UInt8(ascii: ".")][...]
+    summary.depths.insert(components.count { $0 != dot })
+    if components.first != dot { summary.hasDotPrefix = false }
+  }
+
+  /// Each record is `LENGTH KEY=VALUE\n`.
+  private mutating func readPaxRecords(_ bytes: ArraySlice<UInt8>) throws(WarrenError) {
+    var rest = bytes
+    while let first = rest.first, first != 0 {
+      let digits = rest.prefix { $0 != UInt8(ascii: " ") }
+      guard let length = Int(String(decoding: digits, as: UTF8.self)), length > digits.count, length <= rest.count
+      else { throw Self.damaged }
+      let record = rest.prefix(length).dropFirst(digits.count + 1).dropLast()
+      rest = rest.dropFirst(length)
+      let key = record.prefix { $0 != UInt8(ascii: "=") }
+      let value = record.dropFirst(key.count + 1)
+      switch String(decoding: key, as: UTF8.self) {
+      case "GNU.sparse.name": nextName = Array(value)
+      case "path": nextName = nextName ?? Array(value)
+      case "size":
+        guard let size = Int(String(decoding: value, as: UTF8.self)), (0..<1 << 62).contains(size) else {
+          throw Self.damaged
+        }
+        nextSize = size
+      default: break
+      }
+    }
+  }
+
+  private static let damaged = WarrenError.badArchive("is damaged", "copy or export it again")
+
+  private func notAHeader(_ bytes: [UInt8]) -> WarrenError {
+    if hasHeader {
+      return zeroBlocks < 2 ? Self.damaged : .badArchive("has other data after its end", "check the file")
+    }
+    if let format = Self.otherFormats.first(where: { bytes.starts(with: $0.magic) }) {
+      return .badArchive("is in the \(format.name) format, which Warren does not read", format.advice)
+    }
+    return .badArchive("is not a tar archive", "make one with: tar -C DIR -cf FILE .")
+  }
+
+  private static func padded(_ bytes: Int) -> Int { (bytes + blockBytes - 1) / blockBytes * blockBytes }
+
+  private static func name(in block: [UInt8]) -> [UInt8] {
+    let name = Array(block[0..<100].prefix { $0 != 0 })
+    // The GNU format has other fields in the place of the prefix.
+    guard block[257..<263].elementsEqual("ustar\0".utf8), block[345] != 0 else { return name }
+    return Array(block[345..<500].prefix { $0 != 0 }) + [UInt8(ascii: "/")] + name
+  }
+
+  /// The sum of the bytes, with spaces in the place of the checksum. Old programs add them as signed bytes.
+  private static func hasValidChecksum(_ block: [UInt8]) -> Bool {
+    let field = block[148..<156]
+    guard let stored = number(field) else { return false }
+    let sum = block.reduce(0) { $0 &+ Int($1) } - field.reduce(0) { $0 + Int($1) } + field.count * 0x20
+    return stored == sum || stored == sum - 256 * block.count { $0 >= 0x80 }
+  }
+
+  /// Octal, or big-endian after the byte 0x80.
+  private static func number(_ field: ArraySlice<UInt8>) -> Int? {
+    if field.first == 0x80 {
+      let bytes = field.dropFirst().drop { $0 == 0 }
+      return bytes.count < 8 ? bytes.reduce(0) { $0 << 8 | Int($1) } : nil
+    }
+    let digits = field.drop { $0 == 0x20 }.prefix { $0 != 0x20 && $0 != 0 }
+    return digits.allSatisfy { $0 >= 0x30 && $0 < 0x38 } ? digits.reduce(0) { $0 << 3 | Int($1 & 7) } : nil
+  }
+}
+
+extension WarrenError {
+  static func badArchive(_ problem: String, _ advice: String) -> WarrenError {
+    WarrenError(.invalidArgument, "the archive \(problem); nothing was imported; \(advice)")
+  }
+}

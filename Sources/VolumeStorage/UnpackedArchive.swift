@@ -1,0 +1,68 @@
+import CLinux
+import ClusterModel
+import Foundation
+
+/// A directory that tar has just filled, on its way to become a volume's data.
+struct UnpackedArchive {
+  let directory: String
+  let summary: TarScanner.Summary
+
+  /// Strips leading directories, and gives the top its owner and mode.
+  /// - Parameters:
+  ///   - count: as for tar's `--strip-components`, which counts `./` as a component.
+  ///   - replaced: the directory that this one replaces.
+  /// - Returns: remarks for people.
+  func arrange(stripping count: Int, replacing replaced: String?) throws -> [String] {
+    let dots = summary.hasDotPrefix ? 1 : 0
+    let levels = max(count - dots, 0)
+    for _ in 0..<levels { try stripTop(count) }
+    let names = try firstNames(2, in: directory)
+    if names.isEmpty, count > 0 { throw Self.nothingLeft(count) }
+    let hasTop = summary.depths.contains(levels)
+    if !hasTop { try copyOwnerAndMode(from: replaced) }
+    guard let name = names.first else { return ["the archive holds no files, so the volume is empty"] }
+    guard names.count == 1, name != "lost+found", Self.isDirectory("\(directory)/\(name)") else { return [] }
+    // An export of this volume.
+    if hasTop, let replaced, Self.isDirectory("\(replaced)/\(name)") { return [] }
+    return [
+      "everything is in the directory \(name.quoted) of the volume; if its files belong at the top, "
+        + "import again with --replace --strip-components \(dots + levels + 1)"
+    ]
+  }
+
+  /// By renames: tar's own option drops files without a word, merges directories, and forgets the new top's owner.
+  private func stripTop(_ count: Int) throws {
+    let names = try firstNames(2, in: directory).sorted()
+    guard let name = names.first else { throw Self.nothingLeft(count) }
+    let advice = "use a smaller number, or leave the option out"
+    if let file = names.first(where: { !Self.isDirectory("\(directory)/\($0)") }) {
+      throw WarrenError.badArchive("has \(file.quoted), which --strip-components \(count) would drop", advice)
+    }
+    guard names.count == 1 else {
+      let both = names.map(\.quoted).joined(separator: " and ")
+      throw WarrenError.badArchive("has \(both), which --strip-components \(count) would merge", advice)
+    }
+    let aside = "\(directory).stripped"
+    guard rename("\(directory)/\(name)", aside) == 0, rename(aside, directory) == 0 else { throw Self.lastError }
+  }
+
+  private func copyOwnerAndMode(from replaced: String?) throws {
+    var old = clinux_file()
+    guard let replaced, clinux_stat(replaced, &old) else { return }
+    guard chown(directory, old.uid, old.gid) == 0, chmod(directory, old.mode & 0o7777) == 0 else {
+      throw Self.lastError
+    }
+  }
+
+  /// False for a link, which could lead out of the volume.
+  private static func isDirectory(_ path: String) -> Bool {
+    var file = clinux_file()
+    return clinux_lstat(path, &file) && file.mode & S_IFMT == S_IFDIR
+  }
+
+  private static var lastError: POSIXError { POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+
+  private static func nothingLeft(_ count: Int) -> WarrenError {
+    .badArchive("has nothing left after --strip-components \(count)", "use a smaller number, or leave the option out")
+  }
+}

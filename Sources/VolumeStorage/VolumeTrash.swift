@@ -1,0 +1,113 @@
+package import ClusterModel
+import Foundation
+
+/// The deleted volumes of a node. `ID/` becomes `ID.trash/` by one rename, and comes back by another.
+package struct VolumeTrash: Sendable {
+  package struct Entry: Equatable, Sendable {
+    package var volume: VolumeCopy
+    /// For how long the daemon has run since the volume was deleted.
+    package var age: Duration
+
+    package init(_ volume: VolumeCopy, age: Duration) {
+      self.volume = volume
+      self.age = age
+    }
+  }
+
+  private static let suffix = ".trash"
+
+  let directories: VolumeDirectories
+
+  package var root: String { directories.root }
+
+  func path(_ id: String) throws(WarrenError) -> String { try directories.path(id) + Self.suffix }
+  func contains(_ id: String) -> Bool { (try? path(id)).map { access("\($0)/data", F_OK) == 0 } ?? false }
+
+  package var ids: [String] {
+    let names = VolumeDirectories.names(in: root).filter { $0.hasSuffix(Self.suffix) }
+    return names.map { String($0.dropLast(Self.suffix.count)) }.filter(contains).sorted()
+  }
+
+  package func entry(_ id: String) -> Entry? {
+    guard contains(id), let path = try? path(id) else { return nil }
+    var entry = Entry(VolumeDirectories.describe(id, at: path), age: Self.age(at: path) ?? .zero)
+    if entry.volume.deletedAt == nil {
+      // Its record is damaged, or the disk was full. The directory last changed when its age was written.
+      let changed = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date
+      entry.volume.deletedAt = Timestamp(seconds: Int64((changed ?? .now).timeIntervalSince1970)) + (.zero - entry.age)
+    }
+    return entry
+  }
+
+  package func list(withSizes: Bool) async -> [VolumeCopy] {
+    let copies = ids.compactMap { entry($0)?.volume }
+    return withSizes ? await directories.measure(copies, suffix: Self.suffix) : copies
+  }
+
+  /// Durable when it returns. It also works on a full disk, but then the old record stays.
+  package func add(_ volume: VolumeCopy) async throws {
+    let id = volume.dataID
+    let live = try directories.path(id)
+    if directories.exists(id) {
+      var record = StoredRecord(volume)
+      record.noteUse(at: VolumeDirectories.describe(id, at: live).usedAt)
+      await directories.update(id) { [record] in $0 = record }
+      // Of an earlier stay in the trash.
+      unlink("\(live)/age")
+      utimes(live, nil)
+      try move(live, to: try path(id))
+    }
+    guard contains(id) else {
+      throw WarrenError(.notFound, "the data of volume \(volume.name) is not in \(root) on its node; check that disk")
+    }
+    try await VolumeDirectories.sync([root])
+  }
+
+  /// Durable when it returns.
+  package func restore(_ id: String) async throws {
+    if !directories.exists(id) { try move(try path(id), to: try directories.path(id)) }
+    guard directories.exists(id) else {
+      throw WarrenError(.notFound, "the trash of its node no longer has \(id); see: warren volume list --deleted")
+    }
+    try await VolumeDirectories.sync([root])
+    await directories.update(id) { $0.deletedAt = nil }
+  }
+
+  /// Deletes it for good, unless it has been restored. The space is free when this returns.
+  package func purge(_ id: String) async throws {
+    guard try await directories.discard(try path(id)) else { return }
+    unlink("\(try directories.path(id)).filling")
+    // XFS and Btrfs free blocks in the background, and the caller decides by the free space whether to go on.
+    try await VolumeDirectories.syncFileSystem(of: root)
+  }
+
+  /// Adds running time to the entries. A new entry starts at zero, because it came at some point during that time.
+  package func advanceAges(by elapsed: Duration) async {
+    for path in ids.compactMap({ try? path($0) }) {
+      let age = Self.age(at: path).map { $0 + elapsed } ?? .zero
+      // If this fails, the entry is kept longer.
+      try? await onOwnThread { try replaceFile("\(path)/age", with: Data("\(age.components.seconds)".utf8)) }
+    }
+  }
+
+  /// What to add to an error about a full disk; nil when the trash holds nothing that would help.
+  func advice() async -> String? {
+    let copies = await list(withSizes: true).filter { !$0.isEmpty }
+    guard let largest = copies.max(by: { $0.sizeBytes ?? 0 < $1.sizeBytes ?? 0 }) else { return nil }
+    let bytes = copies.compactMap(\.sizeBytes).reduce(0, +)
+    return "its trash holds \(bytes > 0 ? ByteCount.text(bytes) : "data") (see: warren volume list --deleted); "
+      + "'warren volume delete --now \(largest.dataID)' frees the space of \(largest.name)"
+  }
+
+  private static func age(at path: String) -> Duration? {
+    let text = try? String(contentsOfFile: "\(path)/age", encoding: .utf8)
+    return text.flatMap { UInt32($0.filter { !$0.isNewline }) }.map { .seconds($0) }
+  }
+
+  /// A missing source is no error: a concurrent call may have moved it.
+  private func move(_ source: String, to target: String) throws {
+    if rename(source, target) == 0 || errno == ENOENT { return }
+    let reason = String(cString: strerror(errno))
+    throw WarrenError(.failedPrecondition, "cannot rename \(source) to \(target); \(reason); check that disk")
+  }
+}

@@ -1,0 +1,47 @@
+import ClusterModel
+import VolumeStorage
+
+/// Decides when a deleted volume leaves the trash for good.
+///
+/// It reads no date, because a clock can be years off after a boot. An entry ages only while the daemon runs, so it
+/// may be kept longer than `VolumeCopy.trashPeriod`, but never shorter, unless the disk runs short.
+struct TrashPolicy {
+  enum Reason: String {
+    case expired
+    case diskPressure = "disk pressure"
+  }
+
+  /// Between two calls of `tick`.
+  static let interval = Duration.seconds(10)
+  /// Ages are written this often.
+  private static let agingInterval = Duration.seconds(3600)
+  /// Unused images are removed first, since they can be pulled again.
+  private static let ticksForImages = 2
+
+  private var sinceAging = Duration.zero
+  private var lowTicks = 0
+
+  var isUnderPressure: Bool { lowTicks > Self.ticksForImages }
+
+  /// - Returns: the time to add to the ages of the entries, when that is due.
+  mutating func tick(isDiskLow: Bool) -> Duration? {
+    lowTicks = isDiskLow ? lowTicks + 1 : 0
+    sinceAging += Self.interval
+    guard sinceAging >= Self.agingInterval else { return nil }
+    defer { sinceAging = .zero }
+    return sinceAging
+  }
+
+  /// - Parameter isDiskLow: measured after the last removal, so that no more is removed than needed.
+  func reasonToRemove(_ entry: VolumeTrash.Entry, isDiskLow: Bool) -> Reason? {
+    if entry.age >= VolumeCopy.trashPeriod { return .expired }
+    return isUnderPressure && isDiskLow ? .diskPressure : nil
+  }
+
+  static func oldestFirst(_ entries: [VolumeTrash.Entry]) -> [VolumeTrash.Entry] {
+    entries.sorted { left, right in
+      if left.age != right.age { return left.age > right.age }
+      return left.volume.deletedAt ?? .epoch < right.volume.deletedAt ?? .epoch
+    }
+  }
+}

@@ -1,0 +1,48 @@
+import ClusterModel
+import Foundation
+import Logging
+import Testing
+import VolumeStorage
+
+@testable import Worker
+
+/// In virtual time: each tick stands for `TrashPolicy.interval`.
+@Suite final class TrashCollectorTests: Sendable {
+  private let root = "/tmp/warren-trash-\(UUID().uuidString)"
+  private var trash: VolumeTrash { VolumeDirectories(root: root).trash }
+
+  deinit { try? FileManager.default.removeItem(atPath: root) }
+
+  private func delete(_ id: String, at seconds: Int64) async throws {
+    try FileManager.default.createDirectory(atPath: "\(root)/\(id)/data", withIntermediateDirectories: true)
+    try await trash.add(VolumeCopy(ClusterVolume(id: VolumeID(id), name: id), deletedAt: Timestamp(seconds: seconds)))
+  }
+
+  /// One run of the daemon.
+  private func run(for time: Duration, isDiskLow: @escaping @Sendable () -> Bool = { false }) async {
+    let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    let collector = TrashCollector(trash: trash, logger: logger, isDiskLow: isDiskLow)
+    var policy = TrashPolicy()
+    for _ in 0..<Int(time / TrashPolicy.interval) { await collector.tick(&policy) }
+  }
+
+  /// By the node's clock, one was deleted decades ago and the other will be in decades.
+  @Test func anEntryIsKeptForAWeekOfRunningTimeWhateverTheClockSays() async throws {
+    try await delete("past", at: 0)
+    try await delete("future", at: 4_000_000_000)
+    await run(for: VolumeCopy.trashPeriod / 2)
+    try await delete("later", at: 0)
+    await run(for: VolumeCopy.trashPeriod / 2)
+    #expect(trash.ids == ["future", "later", "past"])
+    await run(for: .seconds(3600))
+    #expect(trash.ids == ["later"])
+  }
+
+  @Test func diskPressureRemovesTheOldestAndOnlyAsManyAsNeeded() async throws {
+    for (id, seconds) in [("a", 3), ("b", 1), ("c", 4), ("d", 2)] { try await delete(id, at: Int64(seconds)) }
+    await run(for: TrashPolicy.interval * 2) { true }
+    #expect(trash.ids.count == 4, "images go first")
+    await run(for: .seconds(60)) { self.trash.ids.count > 2 }
+    #expect(trash.ids == ["a", "c"])
+  }
+}
