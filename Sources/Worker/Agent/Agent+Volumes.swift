@@ -1,25 +1,53 @@
 import ClusterModel
+import VolumeStorage
 
 // The managers count a task as ended as soon as its node is down. Only the node knows when its container has let go of its data.
 extension Agent {
   private static let pollInterval = Duration.milliseconds(100)
 
-  func awaitPredecessors(of task: ClusterTask) async throws {
-    guard !task.volumes.isEmpty || task.isPinned else { return }
-    try await wait { other in
-      let old = other.firstTask
-      guard other.isUnwanted, old.id != task.id else { return false }
-      return (old.serviceName, old.slot) == (task.serviceName, task.slot) || task.volumes.contains { old.uses(data: $0.dataID) }
+  /// - Parameter progress: told which task it waits for, and an empty text when the wait is over.
+  func awaitPredecessors(of task: ClusterTask, progress: @Sendable (String) -> Void) async throws {
+    guard !task.volumes.isEmpty || task.isPinned || !task.writtenHostPaths.isEmpty else { return }
+    var reported = ""
+    while true {
+      let stopping = supervisors.values.filter { $0.isUnwanted && $0.container != nil && $0.id != task.id }
+      let reason = stopping.compactMap { task.reasonToWait(for: $0.firstTask) }.min() ?? ""
+      if reason != reported { progress(reason) }
+      reported = reason
+      if reason.isEmpty { return }
+      try await clock.sleep(for: Self.pollInterval)
     }
   }
 
   /// Returns when no container has the directory.
   func awaitRelease(of data: String) async throws {
     while !hasRecovered { try await clock.sleep(for: Self.pollInterval) }
-    try await wait { $0.firstTask.uses(data: data) }
+    while supervisors.values.contains(where: { $0.container != nil && $0.firstTask.uses(data: data) }) {
+      try await clock.sleep(for: Self.pollInterval)
+    }
+  }
+}
+
+extension ClusterTask {
+  /// From the spec, because a task of 0.2.0 has no bindings for its paths.
+  fileprivate var writtenHostPaths: [String] {
+    let writable = volumes.filter {
+      spec.container.mount(at: $0.target)?.readOnly != true && !$0.options.mountOptions.contains("ro")
+    }
+    return spec.writtenPaths + writable.compactMap(\.hostPath)
   }
 
-  private func wait(while blocks: (TaskSupervisor) -> Bool) async throws {
-    while supervisors.values.contains(where: { $0.container != nil && blocks($0) }) { try await clock.sleep(for: Self.pollInterval) }
+  /// Nil when this task may start while the old one stops.
+  fileprivate func reasonToWait(for old: ClusterTask) -> String? {
+    let waiting = "waiting for \(old.displayName) (task \(old.id)) to stop"
+    let own = writtenHostPaths
+    if let path = old.writtenHostPaths.first(where: { own.contains(where: $0.overlaps) }) {
+      return "\(waiting); it still writes to \(path)"
+    }
+    if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) {
+      return "\(waiting); it still uses volume \(volume.name)"
+    }
+    let isSameSlot = old.serviceName == serviceName && old.slot == slot
+    return isSameSlot && (!volumes.isEmpty || isPinned) ? waiting : nil
   }
 }

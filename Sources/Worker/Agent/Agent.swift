@@ -294,6 +294,8 @@ package actor Agent {
       status.since = now()
       return outbox.addOnce(TaskStatusUpdate(taskID: task.id, status: status))
     }
+    // Its bindings may name outdated data. The manager sends it again once they are verified.
+    if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
   }
 
@@ -302,7 +304,8 @@ package actor Agent {
       record, found: found,
       TaskSupervisor.Surroundings(
         runtime: runtime, lifecycle: lifecycle, journal: journal, boot: configuration.boot, clock: clock, now: now,
-        report: { [outbox] in outbox.add($0) }, logger: logger, awaitPredecessors: { try await self.awaitPredecessors(of: $0) },
+        report: { [outbox] in outbox.add($0) }, logger: logger,
+        awaitPredecessors: { try await self.awaitPredecessors(of: $0, progress: $1) },
         networkOwner: { await self.networkOwner(for: $0) }))
     supervisors[record.task.id] = supervisor
     if !isShuttingDown { births.yield(supervisor) }

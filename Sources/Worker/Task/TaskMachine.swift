@@ -97,9 +97,12 @@ package struct TaskMachine: Sendable {
     switch (event, phase) {
     case (.begin(let found), .new): return begin(found, now: now)
     case (.assigned(let task), _):
+      // An upgrade adds paths to tasks that run. A manager of 0.2.0 sends none, and a restored one may send old ones.
+      let paths = task.paths.isEmpty || task.awaitsVerification ? record.task.paths : task.paths
       let changed =
         task.desiredState > record.task.desiredState || task.startsAfter != record.task.startsAfter
-        || task.address != record.task.address
+        || task.address != record.task.address || paths != record.task.paths
+      record.task.paths = paths
       (record.task.startsAfter, record.task.address, record.task.lingers) = (task.startsAfter, task.address, task.lingers)
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
       let led = lead(task.isStandby)

@@ -16,7 +16,7 @@ package final class TaskSupervisor: Sendable {
     var report: @Sendable (TaskStatusUpdate) -> Void
     var logger: Logger
     /// Returns when no container that is being stopped has the task's data.
-    var awaitPredecessors: @Sendable (ClusterTask) async throws -> Void
+    var awaitPredecessors: @Sendable (ClusterTask, _ progress: @Sendable (String) -> Void) async throws -> Void
     /// The running container of this node whose network namespace the task is to join.
     var networkOwner: @Sendable (ClusterTask) async -> TaskContainer?
   }
@@ -153,7 +153,7 @@ package final class TaskSupervisor: Sendable {
 
   private func create(_ container: TaskContainer) async {
     do {
-      try await around.awaitPredecessors(container.task)
+      try await around.awaitPredecessors(container.task) { self.send(.progress($0)) }
       let owner = try await awaitNetworkOwner(of: container.task)
       if owner == nil, case let name = container.task.spec.networkOf, !name.isEmpty {
         return send(.rejected(message: "service \(name), whose network it shares, does not run on this node"))
