@@ -232,6 +232,10 @@ int clinux_drop_privileges(uint32_t id) {
   return dropped ? 0 : errno;
 }
 
+int clinux_open_entry(int directory, const char *name) {
+  return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+}
+
 int clinux_take_descriptor(int pid, int descriptor) {
   int process = (int)syscall(SYS_pidfd_open, pid, 0);
   if (process < 0) return -1;

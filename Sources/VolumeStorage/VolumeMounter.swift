@@ -39,10 +39,13 @@ package actor VolumeMounter {
       for binding in bindings {
         let path = try path(of: binding)
         if !binding.options.isEmpty, binding.options.type != "tmpfs" { temporary.append(path) }
+        // The dot marks it as a leftover for the next daemon.
+        let subpathPoint = "\(runDirectory)/\(binding.dataID).\(VolumeID.random())"
+        if task.spec.container.mount(at: binding.target)?.subpath.isEmpty == false { temporary.append(subpathPoint) }
         let reason = "\(binding.options.isEmpty ? "preparing" : "waiting for the server of") volume \(binding.name)"
         let mount = try await reportingDelay(reason, to: progress) {
           try await prepare(binding, at: path, for: task, image)
-          return try await bindMount(of: binding, at: path, for: task)
+          return try await bindMount(of: binding, at: path, subpathPoint: subpathPoint, for: task)
         }
         mounts.append(mount)
       }
@@ -101,13 +104,18 @@ package actor VolumeMounter {
     try await fill(binding, at: path, from: image, copies: copies)
   }
 
-  private func bindMount(of binding: VolumeBinding, at path: String, for task: ClusterTask) async throws -> Mount {
+  private func bindMount(
+    of binding: VolumeBinding, at path: String, subpathPoint: String, for task: ClusterTask
+  ) async throws -> Mount {
     let asked = task.spec.container.mount(at: binding.target)
     var source = path
     if let subpath = asked?.subpath, !subpath.isEmpty {
-      source = try await limited(binding.dataID, "the server of volume \(binding.name)") {
-        try Self.resolve(subpath, in: path, of: binding.name)
+      let server = "the server of volume \(binding.name)"
+      try await limited(binding.dataID, server, abandoned: { Self.detach(subpathPoint) }) {
+        try Subpath(path: subpath, root: path, volume: binding.name)
+          .mount(on: subpathPoint, creates: binding.createsSubpath)
       }
+      source = subpathPoint
     }
     let isReadOnly = asked?.readOnly == true || binding.options.mountOptions.contains("ro")
     return Mount(kind: .bind, source: source, target: binding.target, readOnly: isReadOnly)
@@ -152,18 +160,6 @@ package actor VolumeMounter {
     try await calls.run(key, what, abandoned: abandoned, work)
   }
 
-  /// A container may have put a symbolic link there, which must not lead out of the volume.
-  private static func resolve(_ subpath: String, in root: String, of volume: String) throws -> String {
-    let real = { (path: String) in
-      realpath(path, nil).map { found in
-        defer { free(found) }
-        return String(cString: found)
-      }
-    }
-    if let base = real(root), let path = real("\(root)/\(subpath)"), "\(path)/".hasPrefix("\(base)/") { return path }
-    throw WarrenError(.failedPrecondition, "volume \(volume) has no \(subpath), or that leads out of it; create it there first")
-  }
-
   /// Reads only the first entries.
   private static func isEmpty(_ path: String) -> Bool {
     guard let directory = opendir(path) else { return false }
@@ -187,6 +183,7 @@ package actor VolumeMounter {
     // Else mounts below an `rbind` would be unmounted at their source, too.
     _ = Glibc.mount(nil, path, nil, UInt(MS_PRIVATE | MS_REC), nil)
     umount2(path, Int32(MNT_DETACH))
-    rmdir(path)
+    // That of a subpath may be a file.
+    remove(path)
   }
 }

@@ -1,0 +1,102 @@
+import CLinux
+import ClusterModel
+import Foundation
+
+/// A file or directory in a volume, whose other users may replace any part of its path with a symbolic link at any time
+/// (CVE-2017-1002101). So it is opened beneath the volume, and the descriptor is mounted. All methods block.
+///
+/// Links are resolved first, and the result is opened one name at a time without following any. Unlike openat2(2) with
+/// RESOLVE_BENEATH, that works on every kernel, and accepts an absolute link that stays inside the volume.
+struct Subpath: Sendable {
+  let path: String
+  /// The volume's directory.
+  let root: String
+  let volume: String
+
+  /// - Parameter point: is created, in a directory that only root can enter.
+  /// - Parameter creates: missing directories are made.
+  func mount(on point: String, creates: Bool) throws {
+    if creates { try makeDirectories() }
+    let descriptor = try open(try resolve(Self.names(in: path.utf8)))
+    defer { close(descriptor) }
+    try mount(descriptor, on: point)
+  }
+
+  /// The names that lead from the root to the same place with no link.
+  func resolve(_ names: [[UInt8]]) throws -> [[UInt8]] {
+    guard let top = realNames([]), let target = realNames(names), target.starts(with: top) else { throw refusal }
+    return Array(target.dropFirst(top.count))
+  }
+
+  /// - Returns: an O_PATH descriptor.
+  /// - Throws: if one of the names has become a link.
+  func open(_ names: [[UInt8]]) throws -> Int32 {
+    var descriptor = clinux_open_entry(AT_FDCWD, "\(root)/.")
+    for name in names where descriptor >= 0 {
+      let parent = descriptor
+      descriptor = clinux_open_entry(parent, Self.cString(name))
+      close(parent)
+    }
+    guard descriptor >= 0 else { throw refusal }
+    if Self.type(of: descriptor) == S_IFLNK {
+      close(descriptor)
+      throw refusal
+    }
+    return descriptor
+  }
+
+  func mount(_ descriptor: Int32, on point: String) throws {
+    let parent = URL(filePath: point).deletingLastPathComponent().path
+    try FileManager.default.createDirectory(atPath: parent, withIntermediateDirectories: true)
+    guard chmod(parent, 0o700) == 0,
+      (Self.type(of: descriptor) == S_IFDIR ? mkdir(point, 0o700) : mknod(point, S_IFREG | 0o600, 0)) == 0,
+      Glibc.mount("/proc/self/fd/\(descriptor)", point, nil, UInt(MS_BIND | MS_REC), nil) == 0
+    else { throw failure("mount", advice: "see: warren doctor") }
+  }
+
+  private func makeDirectories() throws {
+    let names = Self.names(in: path.utf8)
+    for (index, name) in names.enumerated() where (try? resolve(Array(names[...index]))) == nil {
+      let parent = try open(try resolve(Array(names[..<index])))
+      defer { close(parent) }
+      guard mkdirat(parent, Self.cString(name), 0o755) == 0 else {
+        // A link that leads out of the volume is refused by the next step.
+        if errno == EEXIST { continue }
+        throw failure("make", advice: "create it there first")
+      }
+      // The daemon's umask must not lock the container's user out.
+      let made = openat(parent, Self.cString(name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+      guard made >= 0 else { throw refusal }
+      fchmod(made, 0o755)
+      close(made)
+    }
+  }
+
+  private var refusal: WarrenError {
+    WarrenError(.failedPrecondition, "volume \(volume) has no \(path), or that leads out of it; create it there first")
+  }
+
+  private func failure(_ verb: String, advice: String) -> WarrenError {
+    let reason = String(cString: strerror(errno))
+    return WarrenError(.failedPrecondition, "cannot \(verb) \(path) of volume \(volume); \(reason); \(advice)")
+  }
+
+  /// Splits bytes, because a `String` takes a slash with a combining mark for another character.
+  private static func names(in path: some Sequence<UInt8>) -> [[UInt8]] {
+    Array(path).split(separator: UInt8(ascii: "/")).map(Array.init)
+  }
+
+  private func realNames(_ names: [[UInt8]]) -> [[UInt8]]? {
+    let path = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
+    guard let real = realpath(Self.cString(path), nil) else { return nil }
+    defer { free(real) }
+    return Self.names(in: UnsafeRawBufferPointer(start: real, count: strlen(real)))
+  }
+
+  private static func cString(_ bytes: [UInt8]) -> [CChar] { bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
+
+  private static func type(of descriptor: Int32) -> mode_t {
+    var file = clinux_file()
+    return clinux_fstat(descriptor, &file) ? file.mode & S_IFMT : S_IFLNK
+  }
+}
