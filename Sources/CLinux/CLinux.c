@@ -236,6 +236,11 @@ int clinux_open_entry(int directory, const char *name) {
   return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 }
 
+bool clinux_has_mount_setattr(void) {
+  // A kernel that has the call rejects the size of 0.
+  return syscall(SYS_mount_setattr, -1, "", 0, NULL, (size_t)0) < 0 && errno == EINVAL;
+}
+
 int clinux_take_descriptor(int pid, int descriptor) {
   int process = (int)syscall(SYS_pidfd_open, pid, 0);
   if (process < 0) return -1;

@@ -56,6 +56,9 @@ package struct Mount: Hashable, Sendable {
   package var createsSource = false
   /// Of a bind mount, as in mount_namespaces(7); empty means `rprivate`.
   package var propagation = ""
+  /// What the mounts below a read-only bind mount are: `writable`, or `readonly` or else the task fails. Empty means
+  /// read-only where the node can do that.
+  package var recursive = ""
   /// What is mounted of a volume, if not all of it.
   package var subpath = ""
   /// Besides its size, as for mount(8).

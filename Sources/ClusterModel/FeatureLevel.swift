@@ -48,6 +48,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 extension TaskSpec {
   /// The level that a node needs to store or to run this.
   package var requiredFeatureLevel: FeatureLevel {
+    if container.mounts.contains(where: { !$0.recursive.isEmpty }) { return .dataRecords }
     if container.options != ContainerOptions() || isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty
       || ports.contains(where: \.isAssigned) || container.hostname.contains("{")
       || container.mounts.contains(where: { !$0.subpath.isEmpty || !$0.tmpfsOptions.isEmpty })
@@ -60,7 +61,9 @@ extension TaskSpec {
 }
 
 extension ServiceSpec {
-  package var requiredFeatureLevel: FeatureLevel { startsAfterCompletion.isEmpty ? task.requiredFeatureLevel : .stacks }
+  package var requiredFeatureLevel: FeatureLevel {
+    max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
+  }
 }
 
 extension ClusterNode {

@@ -103,7 +103,9 @@ extension ClusterService: StoreObject {
   }
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
-  package var requiredFeatureLevel: FeatureLevel { awaitedJobs.isEmpty ? spec.requiredFeatureLevel : .operations }
+  package var requiredFeatureLevel: FeatureLevel {
+    max(spec.requiredFeatureLevel, awaitedJobs.isEmpty ? .base : .operations)
+  }
 }
 
 extension ClusterTask: StoreObject {

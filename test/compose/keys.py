@@ -25,6 +25,7 @@ NO_EFFECT = {
     *below("services.*.logging", "driver options.compress"),
     *below("services.*.networks.*", "driver_opts gw_priority priority"),
     *below("services.*.ports", "app_protocol name"),
+    # Of bind.recursive that is `enabled`. RecursiveMountTests.swift has its other values.
     *below("services.*.volumes", "bind.recursive bind.selinux consistency volume.labels"),
 }
 

@@ -37,6 +37,9 @@ int clinux_sync_file_system(const char *folder);
 /// An O_PATH descriptor for an entry of a directory. For a symbolic link it refers to the link. -1 sets errno.
 int clinux_open_entry(int directory, const char *name);
 
+/// Whether the kernel has mount_setattr(2), which came with Linux 5.12.
+bool clinux_has_mount_setattr(void);
+
 /// CLOCK_REALTIME in nanoseconds.
 int64_t clinux_realtime(void);
 

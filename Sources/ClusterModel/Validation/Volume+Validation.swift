@@ -34,6 +34,10 @@ extension Mount {
     if kind != .bind, createsSource || !propagation.isEmpty {
       throw .invalid(what, "only a bind mount has create and a propagation", "leave that out")
     }
+    if !recursive.isEmpty, kind != .bind || !readOnly || !["writable", "readonly"].contains(recursive) {
+      throw .invalid(
+        what, "only a read-only bind mount has recursive, which is writable or readonly", "change it, or leave it out")
+    }
     if kind != .volume, noCopy { throw .invalid(what, "only a volume has nocopy", "leave that out") }
     if !subpath.isEmpty, kind != .volume || subpath.hasPrefix("/") || !"/\(subpath)".isCleanAbsolutePath {
       throw .invalid(what, "its subpath is no relative path in a volume", "leave out a leading / and ..")

@@ -20,7 +20,8 @@ extension NodeFacts {
       hardLimits: hardLimits(text(daemon + "/limits") ?? "", mayRaise: mayRaise),
       capabilities: capabilities,
       minimumOOMScoreAdjust: mayRaise ? -1000 : (text(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
-      initProgram: initProgram())
+      initProgram: initProgram(),
+      hasRecursiveReadOnly: clinux_has_mount_setattr())
   }
 
   /// The devices at a path on this node: itself, or those in and below a folder. Paths are as on the node.

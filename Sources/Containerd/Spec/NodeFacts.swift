@@ -16,6 +16,8 @@ struct NodeFacts: Sendable {
   var minimumOOMScoreAdjust: Int
   /// Absolute path of a static init program; nil when none is installed.
   var initProgram: String?
+  /// Whether the kernel can make a mount read-only together with those below it.
+  var hasRecursiveReadOnly = false
   /// Nil where AppArmor is off.
   var appArmorProfile: String?
   /// What the paths of `--device` are, by path on the node. A folder's devices are listed one by one.

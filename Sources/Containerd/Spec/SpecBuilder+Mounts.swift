@@ -17,7 +17,7 @@ extension SpecBuilder {
     ours.removeAll { mount in
       given.contains { Self.parts($0.target) == Self.parts(mount.destination) || $0.kind == .bind && Self.isInside(mount.destination, $0.target) }
     }
-    let all = ours + (try given.map(Self.userMount))
+    let all = ours + (try given.map(userMount))
     // Stable: ours first where depths are equal.
     return all.enumerated().sorted { (Self.parts($0.element.destination).count, $0.offset) < (Self.parts($1.element.destination).count, $1.offset) }
       .map(\.element)
@@ -49,18 +49,34 @@ extension SpecBuilder {
     return .init(initPath, type: "bind", source: program, options: ["bind", "rprivate", "ro", "nosuid", "nodev"])
   }
 
-  private static func userMount(_ mount: ClusterModel.Mount) throws(WarrenError) -> RuntimeSpec.Mount {
+  private func userMount(_ mount: ClusterModel.Mount) throws(WarrenError) -> RuntimeSpec.Mount {
     guard mount.target.hasPrefix("/"), mount.target != "/" else {
       throw WarrenError(.invalidArgument, "cannot mount over \(mount.target): the target must be an absolute path below /")
     }
     switch mount.kind {
-    case .bind: return bind(mount.source, mount.target, readOnly: mount.readOnly, propagation: mount.propagation)
+    case .bind:
+      var bind = Self.bind(mount.source, mount.target, readOnly: mount.readOnly, propagation: mount.propagation)
+      // `ro` stays beside it, for a runtime that ignores `rro`: runc before 1.1.
+      if try isRecursivelyReadOnly(mount) { bind.options.append("rro") }
+      return bind
     case .volume: throw WarrenError(.internalError, "the volume at \(mount.target) was not prepared; this is a bug in warren; report it")
     case .tmpfs:
       var options = ["noexec", "nosuid", "nodev", "mode=1777", mount.readOnly ? "ro" : "rw"] + mount.tmpfsOptions
       if mount.tmpfsSizeBytes > 0 { options.append("size=\(mount.tmpfsSizeBytes)") }
       return .init(mount.target, type: "tmpfs", source: "tmpfs", options: options)
     }
+  }
+
+  /// As in Docker 25. It covers the mounts below the source when the container is created, whatever the propagation.
+  private func isRecursivelyReadOnly(_ mount: ClusterModel.Mount) throws(WarrenError) -> Bool {
+    guard mount.readOnly, mount.recursive != "writable" else { return false }
+    if mount.recursive == "readonly", !facts.hasRecursiveReadOnly {
+      throw WarrenError(
+        .failedPrecondition,
+        "cannot make the mounts below \(mount.source) read-only; that needs Linux 5.12; "
+          + "upgrade this node's kernel, or leave out recursive=readonly")
+    }
+    return facts.hasRecursiveReadOnly
   }
 
   private static func bind(_ source: String, _ target: String, readOnly: Bool, propagation: String = "") -> RuntimeSpec.Mount {

@@ -61,6 +61,7 @@ struct ComposeVolume {
       default: throw DocumentError.unknown(field, ["type", "source", "target", "read_only", "tmpfs", "bind", "volume", "consistency"])
       }
     }
+    if !mount.readOnly, mount.recursive == "writable" { mount.recursive = "" }
   }
 
   private mutating func read(_ option: DocumentValue.Entry, _ reading: ComposeReading) throws {
@@ -71,7 +72,12 @@ struct ComposeVolume {
     case "subpath": mount.subpath = try option.value.text()
     case "size": mount.tmpfsSizeBytes = UInt64(try option.value.text(ByteSize.parse))
     case "mode": mount.tmpfsOptions = ["mode=\(String(try option.value.fileMode(atMost: 0o7777), radix: 8))"]
-    case "recursive": if try option.value.text() != "enabled" { try reading.leaveOut(option.value, "a bind mount includes the mounts below it") }
+    case "recursive":
+      switch try option.value.text() {
+      case "enabled": break
+      case "writable", "readonly": mount.recursive = try option.value.text()
+      default: try reading.leaveOut(option.value, "a bind mount includes the mounts below it")
+      }
     case "selinux", "labels": break
     default: throw DocumentError.unknown(option, ["propagation", "create_host_path", "recursive", "selinux", "nocopy", "subpath", "size", "mode"])
     }

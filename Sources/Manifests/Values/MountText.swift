@@ -25,6 +25,7 @@ enum MountText {
       tmpfsSizeBytes: UInt64(size))
     (mount.noCopy, mount.createsSource, mount.propagation) = (try flag("nocopy"), try flag("create"), fields["propagation"] ?? "")
     mount.subpath = fields["subpath"] ?? ""
+    if let recursive = fields["recursive"], recursive != "enabled" { mount.recursive = recursive }
     if kind == .bind {
       _ = try absolute(fields["source"], "source", in: text)
       if fields["size"] != nil { throw ValueError("mount '\(text)' is a bind mount, which has no size; leave 'size' out") }
@@ -86,6 +87,7 @@ enum MountText {
     case "tmpfs-size": return "size"
     case "volume-nocopy": return "nocopy"
     case "bind-propagation": return "propagation"
+    case "recursive", "bind-recursive": return "recursive"
     case "bind-create-src": return "create"
     // The text may hold a password.
     case "volume-opt", "volume-driver", "volume-label": throw ValueError("'\(key)' is no field of a mount; give it to 'warren volume create'")

@@ -8,6 +8,7 @@ extension Mount {
       tmpfsSizeBytes: wire.tmpfsSizeBytes)
     (noCopy, createsSource, propagation) = (wire.noCopy, wire.create, wire.propagation)
     (subpath, tmpfsOptions) = (wire.subpath, wire.tmpfsOptions)
+    recursive = wire.recursive
     unknown = UnknownFields(of: wire)
   }
 
@@ -20,6 +21,7 @@ extension Mount {
     message.tmpfsSizeBytes = tmpfsSizeBytes
     (message.noCopy, message.create, message.propagation) = (noCopy, createsSource, propagation)
     (message.subpath, message.tmpfsOptions) = (subpath, tmpfsOptions)
+    message.recursive = recursive
     message.restore(unknown)
     return message
   }

@@ -2874,6 +2874,9 @@ package nonisolated struct Warren_V1_Mount: Sendable {
   /// as for mount(8)
   package var tmpfsOptions: [String] = []
 
+  /// This needs feature level 6.
+  package var recursive: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -10238,7 +10241,7 @@ nonisolated extension Warren_V1_Ulimit: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Mount"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}source\0\u{1}target\0\u{3}read_only\0\u{3}tmpfs_size_bytes\0\u{3}no_copy\0\u{1}create\0\u{1}propagation\0\u{1}subpath\0\u{3}tmpfs_options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}source\0\u{1}target\0\u{3}read_only\0\u{3}tmpfs_size_bytes\0\u{3}no_copy\0\u{1}create\0\u{1}propagation\0\u{1}subpath\0\u{3}tmpfs_options\0\u{2}\u{1e}recursive\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10256,6 +10259,7 @@ nonisolated extension Warren_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 8: try { try decoder.decodeSingularStringField(value: &self.propagation) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.subpath) }()
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.tmpfsOptions) }()
+      case 40: try { try decoder.decodeSingularStringField(value: &self.recursive) }()
       default: break
       }
     }
@@ -10292,6 +10296,9 @@ nonisolated extension Warren_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.tmpfsOptions.isEmpty {
       try visitor.visitRepeatedStringField(value: self.tmpfsOptions, fieldNumber: 10)
     }
+    if !self.recursive.isEmpty {
+      try visitor.visitSingularStringField(value: self.recursive, fieldNumber: 40)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10306,6 +10313,7 @@ nonisolated extension Warren_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.propagation != rhs.propagation {return false}
     if lhs.subpath != rhs.subpath {return false}
     if lhs.tmpfsOptions != rhs.tmpfsOptions {return false}
+    if lhs.recursive != rhs.recursive {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -74,6 +74,49 @@ import Worker
     }
   }
 
+  @Test func theMountsBelowAReadOnlyMountAreReadOnly() async throws {
+    let source = "/tmp/warren-read-only-\(UUID().uuidString)"
+    try await WorkerNode.with(41) { node in
+      defer {
+        umount2(source, Int32(MNT_DETACH))
+        rmdir(source)
+      }
+      _ = try await node.shell(
+        "mkdir \(source) && mount -t tmpfs tmpfs \(source) && cd \(source) && mkdir -p own top/below top/own "
+          + "&& mount -t tmpfs tmpfs top/below && echo kept >top/below/file")
+      var task = task("t", on: node, volume: ["type": "none", "o": "ro,rbind", "device": "\(source)/top"])
+      var part = Mount(kind: .volume, source: "t", target: "/part", readOnly: true)
+      part.subpath = "top"
+      var file = Mount(kind: .volume, source: "t", target: "/file")
+      file.subpath = "top/below/file"
+      var whole = ClusterVolume(id: "whole", name: "whole")
+      whole.options = VolumeOptions(["type": "none", "o": "rbind", "device": source])
+      task.volumes += [part, file].map { VolumeBinding(whole, at: $0.target, pins: true) }
+      var writable = Mount(kind: .bind, source: "\(source)/top", target: "/writable", readOnly: true)
+      writable.recursive = "writable"
+      task.spec.container.mounts += [
+        part, file, writable, Mount(kind: .bind, source: "\(source)/top", target: "/bind", readOnly: true),
+        Mount(kind: .bind, source: "\(source)/own", target: "/bind/own"),
+      ]
+      try await node.life { [task] operations in
+        await node.manager.assign(task)
+        try await node.told(.running, of: "t")
+        let script = """
+          for top in bind data part writable; do
+            cat /$top/below/file
+            for path in $top $top/below $top/own; do touch /$path/new 2>/dev/null && echo $path; done
+          done
+          cat /file
+          """
+        let output = try await operations.output(of: ["sh", "-c", script], in: "t")
+        #expect(output == "kept\nbind/own\nkept\nkept\nkept\nwritable/below\nkept\n")
+        #expect(try await node.shell("cd \(source)/top/below && touch node && ls") == "file\nnew\nnode")
+        await node.manager.want(.remove, of: "t")
+        try await node.nothingLeft()
+      }
+    }
+  }
+
   /// More tasks hang than may be created at once, and more than the process has threads for async work.
   @Test func aMountThatHangsHoldsUpOnlyItsOwnTask() async throws {
     try await WorkerNode.with(29) { node in

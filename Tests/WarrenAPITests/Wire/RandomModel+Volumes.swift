@@ -8,6 +8,7 @@ extension RandomModel {
     value.noCopy = bool()
     value.createsSource = bool()
     value.propagation = text()
+    value.recursive = text()
     value.subpath = text()
     value.tmpfsOptions = texts()
     value.unknown = unknown()
