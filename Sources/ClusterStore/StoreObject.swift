@@ -151,7 +151,7 @@ extension ClusterVolume: StoreObject {
   package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
-    isPath || origin != nil || disposal != nil ? .dataRecords : .volumes
+    isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes
   }
   package var uniqueKeys: [String] { name == path ? ["\(nodeID?.rawValue ?? ""):\(path)"] : [name.lowercased()] }
 }

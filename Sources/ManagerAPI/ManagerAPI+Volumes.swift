@@ -31,7 +31,7 @@ extension ManagerAPI {
     if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
     try volume.validate()
     let id = try await once("CreateVolume", request.requestID) { [volume] transaction in
-      try transaction.create(volume)
+      try transaction.create(try sealer.sealed(volume, in: transaction.view))
       return volume.id
     }
     return try .with { $0.volume = try answer(id) }
@@ -138,6 +138,7 @@ extension ManagerAPI {
 
   private static func answer(_ volume: ClusterVolume, _ users: [VolumeID: [String]], _ inventory: Inventory) -> Warren_V1_Volume {
     var answer = volume.wire
+    answer.sealedOptions.removeAll()
     (answer.options, answer.bindings, answer.services) = (volume.options.withoutPasswords.values, 0, users[volume.id] ?? [])
     guard let copies = volume.nodeID.flatMap({ inventory.copies[$0] }), volume.options.isEmpty, !volume.isPath else {
       return answer

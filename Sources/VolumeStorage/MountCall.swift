@@ -4,6 +4,8 @@ import Foundation
 /// The mount(2) for a volume's options. Not mount(8), whose arguments would show a password to every user of the node.
 struct MountCall: Equatable, Sendable {
   var device: String
+  /// Without credentials.
+  var shownDevice: String
   var type: String
   var flags = 0
   /// What the file system itself reads.
@@ -20,6 +22,7 @@ struct MountCall: Equatable, Sendable {
   /// - Parameter resolve: a host's address. The kernel resolves no names.
   init(_ options: VolumeOptions, resolve: (String) throws -> String) rethrows {
     (device, type) = (options.device, options.type)
+    shownDevice = options.withoutPasswords.device
     // Empty parts stay: a doubled comma is part of a CIFS password.
     for option in options.values["o"]?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? [] {
       if let known = Self.flagNames[option] {
@@ -30,7 +33,8 @@ struct MountCall: Equatable, Sendable {
     }
     guard options.isShared, !data.contains(where: { $0.hasPrefix("addr=") || $0.hasPrefix("ip=") }) else { return }
     // `host:/export` or `//host/share`.
-    let host = type.hasPrefix("nfs") ? device.prefix { $0 != ":" } : device.drop { $0 == "/" }.prefix { $0 != "/" }
+    let place = shownDevice.replacing(/^.*\*\*\*@/, with: "")
+    let host = type.hasPrefix("nfs") ? place.prefix { $0 != ":" } : place.drop { $0 == "/" }.prefix { $0 != "/" }
     if !host.isEmpty { data.append("addr=\(try resolve(String(host)))") }
   }
 
@@ -38,7 +42,9 @@ struct MountCall: Equatable, Sendable {
   func mount(on path: String, volume: String) throws {
     if data.joined(separator: ",").withCString({ Glibc.mount(device, path, type, UInt(flags), $0) }) == 0 { return }
     let reason = errno == ENODEV ? "this kernel has no \(type) file system" : String(cString: strerror(errno))
-    throw WarrenError(.failedPrecondition, "cannot mount \(device) for volume \(volume); \(reason); check its server and options, and dmesg")
+    throw WarrenError(
+      .failedPrecondition,
+      "cannot mount \(shownDevice) for volume \(volume); \(reason); check its server and options, and dmesg")
   }
 
   /// Blocks.

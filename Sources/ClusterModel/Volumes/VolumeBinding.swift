@@ -16,6 +16,8 @@ package struct VolumeBinding: Hashable, Sendable {
   package var boundAt: Timestamp?
   /// A missing subpath is made, as the directory of a relative path would be.
   package var createsSubpath: Bool
+  /// `options` hides the credentials. The node gets them as the secret `credentialsID`.
+  package var isSealed: Bool
 
   package init(_ volume: ClusterVolume, at target: String, pins: Bool) {
     (self.target, volumeID, name, dataID, options) = (target, volume.id, volume.name, volume.dataID, volume.options)
@@ -23,6 +25,9 @@ package struct VolumeBinding: Hashable, Sendable {
     path = volume.path
     boundAt = volume.usedAt
     createsSubpath = volume.origin != nil
+    isSealed = !volume.options.sealed.isEmpty
+    // A task in the history outlives its volume, and must not keep the credentials.
+    options.sealed = []
   }
 }
 

@@ -1,6 +1,8 @@
 /// What to mount for a volume, with the keys of Docker's `local` driver: `type`, `device` and `o`.
 package struct VolumeOptions: Hashable, Sendable {
   package var values: [String: String]
+  /// The values with their credentials, sealed with the cluster's key. Unless it is empty, `values` hides them.
+  package var sealed: [UInt8] = []
 
   package init(_ values: [String: String] = [:]) { self.values = values }
 
@@ -11,13 +13,6 @@ package struct VolumeOptions: Hashable, Sendable {
 
   /// Whether every node reaches the same data.
   package var isShared: Bool { ["nfs", "nfs4", "cifs", "smb3"].contains(type) }
-
-  /// For everything that is shown. In a CIFS password a doubled comma is a comma (mount.cifs(8)).
-  package var withoutPasswords: VolumeOptions {
-    var options = self
-    options.values["o"] = values["o"]?.replacing(/(?i)\b(pass(?:word2?)?=|user(?:name)?=[^,%]*%)(?:,,|[^,])*/) { "\($0.1)***" }
-    return options
-  }
 
   /// - Throws: `invalidArgument`, which repeats no value.
   func validate(of name: String) throws(WarrenError) {

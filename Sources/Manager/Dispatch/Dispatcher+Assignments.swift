@@ -6,7 +6,9 @@ extension Dispatcher {
   /// Tells workers what the store says about their tasks, until the store closes or the task is cancelled.
   func followStore() async {
     while !Task.isCancelled {
-      let (view, changes) = store.watch { $0.changes.contains { ![.token, .secretValue, .volume, .request].contains($0.kind) } }
+      let (view, changes) = store.watch {
+        $0.changes.contains { ![.token, .secretValue, .volume, .request].contains($0.kind) || $0.changesCredentials }
+      }
       for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index { sessions[node]?.sendAll(view, of: node) }
       expectAll(consume view)
       do {
@@ -33,6 +35,8 @@ extension Dispatcher {
         case .secret(let old, let new):
           // Only these reach a node without a change of its tasks.
           guard (new ?? old)?.kind == .registry || old?.isMemoryOnly != new?.isMemoryOnly else { break }
+          for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
+        case .volume where change.changesCredentials:
           for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
         case .node(let old?, nil):
           if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }

@@ -80,7 +80,7 @@ package actor Dispatcher {
     let eventSink = eventSink
     continuation.onTermination = { _ in eventSink.yield(.sessionEnded(id, number: number)) }
     var session = WorkerSession(number: number, continuation: continuation, silence: silence) { [sealer, logger] value, view in
-      do { return try sealer.open(value, in: view) } catch {
+      do { return try sealer.credentials(value, in: view) ?? sealer.open(value, in: view) } catch {
         logger.error("secret.not-opened", metadata: ["value": "\(value)", "node": "\(id)", "error": "\(error)"])
         return nil
       }

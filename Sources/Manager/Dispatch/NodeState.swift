@@ -11,11 +11,17 @@ struct NodeState: Equatable {
 
   struct SecretGrant: Equatable {
     var isMemoryOnly: Bool
+    /// Of a volume's credentials, which change under the same id.
+    var sealed: [UInt8] = []
   }
 
   init(of node: NodeID, in view: StoreView) {
     let level = view.node(node)?.description.featureLevel ?? .base
     tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.spec.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
+    for binding in tasks.filter({ !$0.status.state.isTerminal }).flatMap(\.sealedVolumes) where level >= .dataRecords {
+      guard let volume = view.volume(binding.volumeID) else { continue }
+      secrets[binding.credentialsID] = SecretGrant(isMemoryOnly: false, sealed: volume.options.sealed)
+    }
     guard level >= .secrets, !view.secrets.isEmpty else { return }
     // Until it has stopped, not only while it is meant to run.
     let live = tasks.filter { !$0.status.state.isTerminal }.map(\.spec.container)

@@ -32,7 +32,8 @@ struct WorkerSession {
     toldUntil = view.index
     granted = [:]
     let state = NodeState(of: node, in: view)
-    var assignment = Assignment.complete(state.tasks, secrets: grant(state.secrets, view).updated)
+    let tasks = readable(state.tasks, by: node, in: view)
+    var assignment = Assignment.complete(tasks, secrets: grant(state.secrets, view).updated)
     networks = (view.node(node)?.description.featureLevel ?? .base) >= .networks ? view.networks(of: node) : nil
     if let networks { assignment.network.updated = view.networkRecords.filter { $0.isVisible(in: networks) } }
     hasCatalog = view.needsCatalog(node)
@@ -55,7 +56,11 @@ struct WorkerSession {
     if let changes {
       assignment.tasks = Changes(updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
       for (index, task) in assignment.tasks.updated.enumerated() { assignment.tasks.updated[index].lingers = view.lingers(task) }
-      if !view.secrets.isEmpty || !granted.isEmpty { assignment.secrets = grant(NodeState(of: node, in: view).secrets, view) }
+      let hasCredentials = changes.updated.values.contains { !$0.sealedVolumes.isEmpty }
+      if !view.secrets.isEmpty || !granted.isEmpty || hasCredentials {
+        assignment.secrets = grant(NodeState(of: node, in: view).secrets, view)
+      }
+      assignment.tasks.updated = readable(assignment.tasks.updated, by: node, in: view)
       join(view.networks(of: node), view, adding: &assignment.network)
     }
     if assignment != Assignment() { send(assignment) }
@@ -103,7 +108,7 @@ struct NodeChanges {
       // A task that has ended no longer needs its secrets and networks.
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
       if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec, was.isStandby == new.isStandby,
-        was.startsAfter == new.startsAfter, was.address == new.address
+        was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes
       {
         return
       }

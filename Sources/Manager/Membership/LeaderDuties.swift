@@ -75,6 +75,7 @@ package final class LeaderDuties: Service {
     let loops = ControlLoops(store: store, term: leadership.term, now: now, logger: logger)
     let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
     let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
+    let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
     let context = OperationContext(
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity)
     current.withLockedValue { $0 = dispatcher }
@@ -83,6 +84,7 @@ package final class LeaderDuties: Service {
       group.addTask { try? await loops.run() }
       group.addTask { await members.run() }
       group.addTask { await stacks.run() }
+      group.addTask { await credentials.run() }
       group.addTask { [store, logger] in
         // This also waits until the view has all that earlier leaders committed.
         await store.unlockVolumes { $0.term != leadership.term }

@@ -4,7 +4,7 @@ package import ClusterStore
 
 /// Seals the values of secrets for the store, and opens them.
 package struct SecretSealer: Sendable {
-  private let keys: @Sendable () throws -> SealingKeyring
+  let keys: @Sendable () throws -> SealingKeyring
 
   /// - Parameter keys: this manager's; throws when it has none.
   package init(keys: @escaping @Sendable () throws -> SealingKeyring) { self.keys = keys }

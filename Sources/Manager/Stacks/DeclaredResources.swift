@@ -56,7 +56,7 @@ struct DeclaredResources: Sendable {
   func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {
     var findings: [Finding] = []
     for network in networks { findings += try Self.create(network, in: &transaction) }
-    for volume in volumes { findings += try Self.create(volume, in: &transaction) }
+    for volume in volumes { findings += try Self.create(volume, in: &transaction, context.sealer) }
     for secret in secrets { findings += try Self.store(secret, in: &transaction, context) }
     for secret in restoredSecrets { findings += try Self.restore(secret, in: &transaction) }
     for external in externals where !transaction.view.contains(external) {
@@ -80,12 +80,14 @@ struct DeclaredResources: Sendable {
         + "delete it, or choose another name")
   }
 
-  private static func create(_ volume: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+  private static func create(
+    _ volume: ClusterVolume, in transaction: inout StoreTransaction, _ sealer: SecretSealer
+  ) throws -> [Finding] {
     guard let old = transaction.view.volume(named: volume.name) else {
-      try transaction.create(volume)
+      try transaction.create(try sealer.sealed(volume, in: transaction.view))
       return [Finding(.created, ObjectName(.volume, volume.name))]
     }
-    if old.options == volume.options { return [] }
+    if let findings = try transaction.updateCredentials(of: old, to: volume.options, sealer) { return findings }
     throw WarrenError(
       .failedPrecondition,
       "volume \(old.name) exists with other options; they cannot be changed; delete it, or choose another name")

@@ -40,7 +40,9 @@ package struct TransactionBudget {
   }
 
   /// With the rest of a volume or a binding.
-  private static func size(of options: VolumeOptions) -> Int { options.values.values.reduce(512) { $0 + $1.utf8.count } }
+  private static func size(of options: VolumeOptions) -> Int {
+    options.values.values.reduce(512 + options.sealed.count) { $0 + $1.utf8.count }
+  }
 
   /// Whether one more removal fits; the first always does.
   package mutating func takeRemoval() -> Bool { take(64) }

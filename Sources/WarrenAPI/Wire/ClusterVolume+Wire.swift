@@ -1,4 +1,5 @@
 package import ClusterModel
+import FoundationEssentials
 package import WarrenProto
 
 extension ClusterVolume {
@@ -15,6 +16,7 @@ extension ClusterVolume {
     if wire.disposal != .unspecified {
       disposal = try Disposal(wire: wire.disposal, default: nil, field: "Volume.disposal")
     }
+    options.sealed = Array(wire.sealedOptions)
     unknown = UnknownFields(of: wire)
   }
 
@@ -36,6 +38,7 @@ extension ClusterVolume {
     message.path = path
     if let origin { message.origin = origin.wire }
     if let disposal { message.disposal = Warren_V1_Disposal(disposal) }
+    message.sealedOptions = Data(options.sealed)
     message.restore(unknown)
     return message
   }
@@ -79,6 +82,7 @@ extension VolumeBinding {
     path = wire.path
     if wire.hasBoundAt { boundAt = Timestamp(wire: wire.boundAt) }
     createsSubpath = wire.createsSubpath
+    isSealed = wire.sealed
   }
 
   var wire: Warren_V1_VolumeBinding {
@@ -88,6 +92,7 @@ extension VolumeBinding {
       $0.path = path
       if let boundAt { $0.boundAt = boundAt.wire }
       $0.createsSubpath = createsSubpath
+      $0.sealed = isSealed
     }
   }
 }

@@ -3658,6 +3658,12 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._disposal = newValue}
   }
 
+  /// the options with their credentials, which are hidden in `options`; never in answers
+  package var sealedOptions: Data {
+    get {_storage._sealedOptions}
+    set {_uniqueStorage()._sealedOptions = newValue}
+  }
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -3821,6 +3827,9 @@ package nonisolated struct Warren_V1_VolumeBinding: Sendable {
 
   /// the volume stands for a relative path
   package var createsSubpath: Bool = false
+
+  /// credentials are hidden in `options`; the node gets them as a secret
+  package var sealed: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -11317,7 +11326,7 @@ nonisolated extension Warren_V1_Peer: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{4}\u{11}sealed_options\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -11337,6 +11346,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _path: String = String()
     var _origin: Warren_V1_VolumeOrigin? = nil
     var _disposal: Warren_V1_Disposal = .unspecified
+    var _sealedOptions: Data = Data()
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
@@ -11370,6 +11380,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _path = source._path
       _origin = source._origin
       _disposal = source._disposal
+      _sealedOptions = source._sealedOptions
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
@@ -11417,6 +11428,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 21: try { try decoder.decodeSingularEnumField(value: &_storage._disposal) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._deletedAt) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._empty) }()
+        case 40: try { try decoder.decodeSingularBytesField(value: &_storage._sealedOptions) }()
         default: break
         }
       }
@@ -11498,6 +11510,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._empty != false {
         try visitor.visitSingularBoolField(value: _storage._empty, fieldNumber: 23)
       }
+      if !_storage._sealedOptions.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sealedOptions, fieldNumber: 40)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11524,6 +11539,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._path != rhs_storage._path {return false}
         if _storage._origin != rhs_storage._origin {return false}
         if _storage._disposal != rhs_storage._disposal {return false}
+        if _storage._sealedOptions != rhs_storage._sealedOptions {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}
@@ -11711,7 +11727,7 @@ nonisolated extension Warren_V1_VolumeTransfer: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".VolumeBinding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}volume_id\0\u{1}name\0\u{3}data_id\0\u{1}options\0\u{1}new\0\u{1}pins\0\u{1}anonymous\0\u{1}path\0\u{3}bound_at\0\u{3}creates_subpath\0\u{2}\u{1d}sealed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11730,6 +11746,7 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
       case 9: try { try decoder.decodeSingularStringField(value: &self.path) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._boundAt) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.createsSubpath) }()
+      case 40: try { try decoder.decodeSingularBoolField(value: &self.sealed) }()
       default: break
       }
     }
@@ -11773,6 +11790,9 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
     if self.createsSubpath != false {
       try visitor.visitSingularBoolField(value: self.createsSubpath, fieldNumber: 11)
     }
+    if self.sealed != false {
+      try visitor.visitSingularBoolField(value: self.sealed, fieldNumber: 40)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11788,6 +11808,7 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
     if lhs.path != rhs.path {return false}
     if lhs._boundAt != rhs._boundAt {return false}
     if lhs.createsSubpath != rhs.createsSubpath {return false}
+    if lhs.sealed != rhs.sealed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -80,6 +80,8 @@ package final class Journal: Sendable {
     try await database.write { database in
       try database.execute(sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
+    // The write-ahead log may still have the row from before its credentials were sealed.
+    if !task.sealedVolumes.isEmpty { _ = try? await database.writeWithoutTransaction { try $0.checkpoint(.truncate) } }
   }
 
   package func remove(_ task: TaskID) async throws {

@@ -17,6 +17,8 @@ package struct ContainerInputs: Sendable {
   package var env: [String] = []
   /// For the image's registry.
   package var login: RegistryLogin?
+  /// The options of sealed volumes, with their credentials.
+  package var volumeOptions: [VolumeID: VolumeOptions] = [:]
   package var image: ContainerImage?
   /// The volumes among `mounts`. The container records them, for a worker that has lost its journal.
   package var volumes: [VolumeBinding] = []

@@ -61,11 +61,23 @@ extension ContainerdRuntime {
     let kept = await wanted()
     try await images.removeLeftovers()
     for container in found where isOurs(container) && !kept.containers.contains(container.id) { await removeOrphan(container.id) }
+    for container in found where isOurs(container) && kept.containers.contains(container.id) {
+      await removeCredentials(from: container)
+    }
     // What others made in this namespace is listed, too, and left alone.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers) where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
     }
     for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try logs.remove(name) }
+  }
+
+  /// 0.2.0 wrote the credentials of volumes into a container's memo. After a failure the next sweep tries again.
+  private func removeCredentials(from container: ContainerInfo) async {
+    guard var task = Self.origin(of: container)?.task, task.hasClearCredentials else { return }
+    task.removeCredentials()
+    do { try await containerStore.setMemo(try task.wire.serializedBytes(), of: container.id) } catch {
+      logger.warning("container.update-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
+    }
   }
 
   /// One that cannot be removed now must not keep the others from running.

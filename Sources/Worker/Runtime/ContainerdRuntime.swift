@@ -139,6 +139,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     recipe.resolvConfFile = network.resolvConfFile
     var memo = task
     memo.status.take(created)
+    memo.removeCredentials()
     recipe.memo = try memo.wire.serializedBytes()
     return recipe
   }

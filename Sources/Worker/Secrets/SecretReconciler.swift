@@ -2,8 +2,13 @@ package import ClusterModel
 package import Logging
 import OCI
 
-/// Gives containers their secrets, configs and registry logins.
+/// Gives containers their secrets, configs and registry logins, and volumes their credentials.
 package actor SecretReconciler: NodeReconciler {
+  private struct Need {
+    let id: SecretValue.ID
+    let description: String
+  }
+
   private let files: SecretFiles
   private let logger: Logger
   private var desired: [SecretValue.ID: NodeSecret] = [:]
@@ -18,9 +23,15 @@ package actor SecretReconciler: NodeReconciler {
   }
 
   package func take(_ state: Assignment) async {
-    guard state.isComplete || !state.secrets.isEmpty else { return }
+    let unsealed = state.tasks.updated.flatMap(\.volumes).filter { !$0.isSealed && $0.options.hasClearCredentials }
+    guard state.isComplete || !state.secrets.isEmpty || !unsealed.isEmpty else { return }
     if state.isComplete { desired = [:] }
     for id in state.secrets.removed { desired[id] = nil }
+    // A task that was recovered from its container lacks them, and a manager of 0.2.0 sends them only this way.
+    for binding in unsealed where desired[binding.credentialsID] == nil {
+      let id = binding.credentialsID
+      desired[id] = NodeSecret(id: id, name: binding.name, data: binding.options.encoded)
+    }
     for secret in state.secrets.updated { desired[secret.id] = secret }
     for waiter in waiters.values { waiter.yield() }
   }
@@ -33,6 +44,9 @@ package actor SecretReconciler: NodeReconciler {
     let values = try await values(for: request.container.task, progress: request.progress)
     var inputs = request.inputs
     inputs.login = await login(for: spec.image)
+    for binding in request.container.task.sealedVolumes {
+      inputs.volumeOptions[binding.volumeID] = values[binding.credentialsID].map(VolumeOptions.init(encoded:))
+    }
     inputs.env += spec.secretEnv.map { "\($0.target)=\(String(decoding: values[$0.valueID] ?? [], as: UTF8.self))" }
     let contents = (spec.secrets + spec.configs).map { ($0, values[$0.valueID] ?? []) }
     return try await files.withMounts(contents, for: request.container.id) {
@@ -42,7 +56,10 @@ package actor SecretReconciler: NodeReconciler {
   }
 
   private func values(for task: ClusterTask, progress: @Sendable (String) -> Void) async throws -> [SecretValue.ID: [UInt8]] {
-    let references = task.spec.container.secretReferences
+    let needs =
+      task.spec.container.secretReferences.map {
+        Need(id: $0.reference.valueID, description: "\($0.use.kind.noun) \($0.reference.name)")
+      } + task.sealedVolumes.map { Need(id: $0.credentialsID, description: "the credentials of volume \($0.name)") }
     let (changes, waiter) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     lastWaiter += 1
     let number = lastWaiter
@@ -51,12 +68,14 @@ package actor SecretReconciler: NodeReconciler {
     waiter.yield()
     var told = ""
     for await _ in changes {
-      guard let (use, missing) = references.first(where: { desired[$0.reference.valueID]?.data == nil }) else {
+      guard let missing = needs.first(where: { desired[$0.id]?.data == nil }) else {
         if !told.isEmpty { progress("") }
-        return references.reduce(into: [:]) { $0[$1.reference.valueID] = desired[$1.reference.valueID]?.data }
+        return needs.reduce(into: [:]) { $0[$1.id] = desired[$1.id]?.data }
       }
-      let why = desired[missing.valueID] == nil ? "this node has no copy of it" : "it is --no-offline, so this node keeps no copy on disk"
-      let reason = "waiting for a manager to send \(use.kind.noun) \(missing.name); \(why)"
+      let why =
+        desired[missing.id] == nil
+        ? "this node has no copy of it" : "it is --no-offline, so this node keeps no copy on disk"
+      let reason = "waiting for a manager to send \(missing.description); \(why)"
       guard reason != told else { continue }
       told = reason
       logger.warning("task.waiting", metadata: ["task": "\(task.id)", "name": "\(task.displayName)", "reason": "\(reason)"])

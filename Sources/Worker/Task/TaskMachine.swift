@@ -105,8 +105,9 @@ package struct TaskMachine: Sendable {
       record.task.paths = paths
       (record.task.startsAfter, record.task.address, record.task.lingers) = (task.startsAfter, task.address, task.lingers)
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
+      let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
-      return (changed || !led.isEmpty ? [.save] : []) + led + unwantedIfSo(now: now)
+      return (changed || isResealed || !led.isEmpty ? [.save] : []) + led + unwantedIfSo(now: now)
     case (.forgotten, .ended): return [.forget]
     // Told again and again while a node is removed; each time would wait for the disk.
     case (.forgotten, _) where isForgotten: return []

@@ -80,7 +80,12 @@ package struct VolumeReconciler: NodeReconciler {
       throw WarrenError(
         .failedPrecondition, "it would have more than \(limit) anonymous volumes; mount one volume above them")
     }
-    return try await mounter.withMounts(bindings, of: task, image: image.withDirectory, progress: request.progress) {
+    let opened = bindings.map { binding in
+      var binding = binding
+      binding.options = request.inputs.volumeOptions[binding.volumeID] ?? binding.options
+      return binding
+    }
+    return try await mounter.withMounts(opened, of: task, image: image.withDirectory, progress: request.progress) {
       var inputs = request.inputs
       inputs.mounts += $0
       inputs.volumes = bindings

@@ -20,6 +20,7 @@ extension RandomModel {
     value.meta = meta()
     value.labels = labels()
     value.options = VolumeOptions(labels())
+    value.options.sealed = Array(text().utf8)
     value.nodeID = pick([nil, "n1"])
     value.dataID = text()
     value.hasData = bool()

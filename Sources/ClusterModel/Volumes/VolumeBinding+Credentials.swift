@@ -1,0 +1,38 @@
+private let volumePrefix = "volume/"
+
+extension VolumeBinding {
+  /// Of the secret in which a node gets the options with their credentials.
+  package var credentialsID: SecretValue.ID { SecretValue.ID("\(volumePrefix)\(volumeID)") }
+}
+
+extension Identifier<SecretValue> {
+  /// The volume whose `credentialsID` this is; nil for the value of a stored secret.
+  package var volumeID: VolumeID? {
+    rawValue.hasPrefix(volumePrefix) ? VolumeID(String(rawValue.dropFirst(volumePrefix.count))) : nil
+  }
+}
+
+extension ClusterTask {
+  package var sealedVolumes: [VolumeBinding] { volumes.filter(\.isSealed) }
+  package var hasClearCredentials: Bool { volumes.contains { !$0.isSealed && $0.options.hasClearCredentials } }
+
+  /// Makes each binding that has credentials a sealed one.
+  package mutating func removeCredentials() {
+    for index in volumes.indices where volumes[index].options.hasClearCredentials {
+      volumes[index].options = volumes[index].options.withoutPasswords
+      volumes[index].isSealed = true
+    }
+  }
+
+  /// Follows the managers' copy of this task, whose bindings may have been sealed since it was assigned.
+  /// - Returns: whether that changed anything.
+  package mutating func takeVolumeOptions(from assigned: ClusterTask) -> Bool {
+    let old = volumes
+    for index in volumes.indices {
+      guard let binding = assigned.volumes.first(where: { $0.volumeID == old[index].volumeID }) else { continue }
+      volumes[index].options = binding.options
+      volumes[index].isSealed = binding.isSealed
+    }
+    return volumes != old
+  }
+}

@@ -1,0 +1,59 @@
+extension VolumeOptions: CustomReflectable {
+  /// For everything that is shown, and for what is stored beside the sealed values.
+  package var withoutPasswords: VolumeOptions {
+    var options = VolumeOptions(values)
+    options.values["o"] = values["o"].map(Self.hidingCredentials(inOptions:))
+    options.values["device"] = values["device"].map(Self.hidingCredentials(inDevice:))
+    return options
+  }
+
+  package var hasClearCredentials: Bool { sealed.isEmpty && withoutPasswords.values != values }
+
+  /// What is sealed, and sent to a node as a secret: keys and values, separated by NUL bytes.
+  package var encoded: [UInt8] {
+    Array(values.sorted { $0.key < $1.key }.flatMap { [$0.key.utf8, $0.value.utf8] }.joined(separator: [0]))
+  }
+
+  package init(encoded: [UInt8]) {
+    self.init()
+    let parts = encoded.split(separator: 0, omittingEmptySubsequences: false).map {
+      String(decoding: $0, as: UTF8.self)
+    }
+    for index in stride(from: 1, to: parts.count, by: 2) { values[parts[index - 1]] = parts[index] }
+  }
+
+  /// Printing or dumping it shows no credential.
+  package var customMirror: Mirror { Mirror(self, children: ["values": withoutPasswords.values]) }
+
+  /// Matches the end of a key, which covers `secret_key` but not `secretfile`. In a CIFS password a doubled comma is a
+  /// comma (mount.cifs(8)).
+  private static func hidingCredentials(inOptions text: String) -> String {
+    let option =
+      #/
+      (?i)
+      ( (?: pass(?:word|wd|phrase)?2? | pwd | secret | key | token ) = | user(?:name)?=[^,%]*% )
+      (?: "[^"]*" )? (?: ,, | [^,] )*
+      /#
+    return hiding(/(\/\/[^\/:%@,\[]*[:%])[^,]*(?=@)/, in: hiding(option, in: text))
+  }
+
+  /// `//user:password@host/share`, with or without a scheme or the slashes. `host:/@export` has no password.
+  private static func hidingCredentials(inDevice text: String) -> String {
+    if text.hasPrefix("/"), !text.hasPrefix("//") { return text }
+    let login = /(?s)^((?:[^\/@]*:)?\/\/[^\/:%@\[]*[:%]|[^\/:%@\[]+[:%](?!\/)).*(?=@)/
+    return hidingCredentials(inOptions: hiding(login, in: text))
+  }
+
+  /// Keeps the captured start of each match. It matches scalars, since a password may begin with a combining mark.
+  private static func hiding(_ pattern: Regex<(Substring, Substring)>, in text: String) -> String {
+    var result = String.UnicodeScalarView()
+    var position = text.startIndex
+    for match in text.matches(of: pattern.matchingSemantics(.unicodeScalar)) {
+      result += text.unicodeScalars[position..<match.1.endIndex]
+      result += "***".unicodeScalars
+      position = match.range.upperBound
+    }
+    result += text.unicodeScalars[position...]
+    return String(result)
+  }
+}

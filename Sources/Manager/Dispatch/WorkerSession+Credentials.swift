@@ -1,0 +1,26 @@
+import ClusterModel
+import ClusterStore
+
+extension WorkerSession {
+  /// The tasks as this node's worker understands them. One of 0.2.0 reads a volume's credentials from its binding.
+  func readable(_ tasks: [ClusterTask], by node: NodeID, in view: StoreView) -> [ClusterTask] {
+    guard view.node(node)?.description.featureLevel ?? .base < .dataRecords else { return tasks }
+    return tasks.map { task in
+      var task = task
+      for (index, binding) in task.volumes.enumerated() where binding.isSealed && !task.status.state.isTerminal {
+        guard let data = openSecret(binding.credentialsID, view)?.data else { continue }
+        task.volumes[index].options = VolumeOptions(encoded: data)
+        task.volumes[index].isSealed = false
+      }
+      return task
+    }
+  }
+}
+
+extension StoreChange {
+  /// Whether nodes that mount the volume need its credentials again.
+  var changesCredentials: Bool {
+    guard case .volume(let old, let new?) = self else { return false }
+    return !new.options.sealed.isEmpty && old?.options.sealed != new.options.sealed
+  }
+}
