@@ -36,12 +36,14 @@ struct ApplyPlan {
   }
 
   private(set) var changes: [Change]
-  let seeds: [LocalPaths.Seed]
+  let seeds: [FirstCopy]
+  /// The relative paths that the managers decide on.
+  private(set) var paths: [RelativePath] = []
   var request = Warren_V1_ApplyServicesRequest()
   /// The managers' answer to a dry run.
   private(set) var preview = Warren_V1_ApplyServicesResponse()
 
-  init(_ set: DocumentSet, seeds: [LocalPaths.Seed] = [], target: DeployTarget) {
+  init(_ set: DocumentSet, seeds: [FirstCopy] = [], target: DeployTarget) {
     // A service that a profile switches off is still in the file, so --prune keeps it.
     let kept = set.disabledServices.compactMap { target.services[$0]?.service.spec }
     changes = (set.services.map(\.spec) + kept).map {
@@ -51,6 +53,8 @@ struct ApplyPlan {
     request.changes = changes.map { change in .with { ($0.spec, $0.version) = (change.wanted.wire, change.old?.meta.version ?? 0) } }
     for (index, service) in set.services.enumerated() { request.changes[index].position = service.position }
     request.inactiveServices = set.disabledServices
+    request.localNodeID = target.localNode?.rawValue ?? ""
+    request.explicitVolumeNames = set.explicitVolumeNames
     request.networks = set.networks.map(\.wire)
     request.volumes = set.volumes.map { volume in .with { ($0.name, $0.labels, $0.options) = (volume.name, volume.labels, volume.options.values) } }
     request.secrets = set.secrets.map { secret in
@@ -60,13 +64,37 @@ struct ApplyPlan {
     request.externals = set.externals.map { external in .with { ($0.kind, $0.name) = (kinds[external.kind] ?? .unspecified, external.name) } }
   }
 
+  /// - Parameter useLocal: the sources for which this machine's files win.
+  mutating func add(_ paths: [RelativePath], useLocal: [String]) {
+    self.paths = paths
+    for path in paths {
+      request.changes[path.service].relativeMounts.append(
+        .with {
+          $0.target = path.mount.target
+          $0.origin = path.origin.wire
+          $0.file = path.isFile
+          $0.hasContent_p = path.hasContent
+          $0.useLocal = useLocal.contains(where: path.mount.source.isWithin)
+        })
+    }
+  }
+
   /// Empty from a manager of 0.2.0.
   private(set) var findings: [Finding] = []
 
-  /// A stack's record may change although none of its members does.
-  var changesAnything: Bool { !request.stack.isEmpty || !preview.changes.isEmpty || !changes.allSatisfy(\.isNothing) }
+  /// The records of a stack and of data may change although no service does.
+  var changesAnything: Bool {
+    !request.stack.isEmpty || !preview.changes.isEmpty || !changes.allSatisfy(\.isNothing) || !paths.isEmpty
+      || findings.contains(where: \.isAboutData)
+  }
 
-  /// Where data will live.
+  /// The preview's warnings, without those that repeat a finding about data for older clients.
+  var otherWarnings: [String] {
+    let texts = Set(findings.filter(\.isAboutData).flatMap { [$0.text, "\($0.position): \($0.text)"] })
+    return preview.warnings.filter { !texts.contains($0) }
+  }
+
+  /// Where data will live, for managers that have no findings about it.
   var dataLines: [String] {
     let volumes = preview.volumes.map { volume in
       let options = VolumeOptions(volume.options)

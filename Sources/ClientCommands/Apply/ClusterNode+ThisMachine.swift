@@ -14,3 +14,9 @@ extension ClusterNode {
     return addresses.isEmpty || addresses.contains(where: own.contains)
   }
 }
+
+extension [ClusterNode] {
+  var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
+
+  func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
+}

@@ -42,6 +42,8 @@ struct DeployReport {
       try await wait.wait(for: pending) { [isText] result in
         if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
       }
+      let changed = results.filter { !$0.wasNothing }.map(\.service)
+      try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }
     }
     if isAtRest {

@@ -11,15 +11,28 @@ struct DeployTarget {
   var localNode: NodeID?
   /// By their declared names.
   var services: [String: (service: ClusterService, answer: Warren_V1_Service)] = [:]
+  /// Only while a manager is too old for `recordedPaths`.
   var filledVolumes: Set<String> = []
+  /// The names of the records of relative paths.
+  var recordedPaths: Set<String> = []
+
+  /// What is sent to the managers.
+  struct Adapted {
+    var set: DocumentSet
+    /// The relative paths that the managers decide on.
+    var paths: [RelativePath] = []
+    /// For the relative paths that were decided here.
+    var seeds: [FirstCopy] = []
+    var warnings: [String] = []
+  }
+
+  var keepsDataRecords: Bool { nodes.managersSupport(.dataRecords) }
 
   /// - Parameter images: the images that were built, by service.
-  func adapt(_ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions) throws -> (
-    set: DocumentSet, seeds: [LocalPaths.Seed], warnings: [String]
-  ) {
-    let paths = try LocalPaths(
-      declared, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)
-    var (set, warnings) = (paths.set, [String]())
+  func adapt(_ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions) throws -> Adapted {
+    var adapted = try adaptPaths(of: declared)
+    var set = adapted.set
+    var warnings: [String] = []
     let builders = Dictionary(declared.services.filter { $0.build != nil }.map { ($0.spec.task.container.image, $0) }) {
       first, _ in first
     }
@@ -36,7 +49,17 @@ struct DeployTarget {
       if set.stack == nil, service.isFromCompose, let old = services[spec.name]?.service.spec { warnings += Self.follow(old, &spec) }
       set.services[index].spec = spec
     }
-    return (set, paths.seeds, warnings)
+    adapted.set = set
+    adapted.warnings = warnings
+    return adapted
+  }
+
+  private func adaptPaths(of declared: DocumentSet) throws -> Adapted {
+    let paths = LocalPaths(declared, recorded: recordedPaths)
+    if keepsDataRecords { return Adapted(set: paths.set, paths: paths.mounted) }
+    let placement = try LegacyPathPlacement(
+      paths, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)
+    return Adapted(set: placement.set, seeds: placement.seeds)
   }
 
   /// The one of this deploy, else that of an earlier one. A service may use the image that a sibling builds.
@@ -89,8 +112,17 @@ extension DeployTarget {
     // By name, because what was found may have the name as its id.
     let byName = Dictionary(found.map { ($0.spec.name.lowercased(), $0) }) { $1 }
     for name in names { if let answer = byName[name.lowercased()] { services[name] = (try ClusterService(wire: answer), answer) } }
+    localNode = nodes.localNode
     guard declared.services.contains(where: { !$0.localTargets.isEmpty }) else { return }
-    localNode = nodes.first(where: \.runsTasksOnThisMachine)?.id
-    filledVolumes = Set(try await client.volumesIfAny(options).filter(\.hasData_p).map(\.name))
+    if keepsDataRecords {
+      recordedPaths = Set(try await client.allVolumes(paths: true, options).volumes.flatMap(\.originNames))
+    } else {
+      filledVolumes = Set(try await client.volumesIfAny(options).filter(\.hasData_p).map(\.name))
+    }
   }
+}
+
+extension Warren_V1_Volume {
+  /// A record from 0.2.0, or from `volume import`, has only its name to tell which path it stands for.
+  fileprivate var originNames: [String] { [name] + (hasOrigin ? [ClusterVolume.Origin(wire: origin).name] : []) }
 }

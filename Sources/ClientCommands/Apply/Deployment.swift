@@ -20,19 +20,30 @@ struct Deployment {
 
   func run() async throws {
     try reportFindings()
+    let useLocal = try deploying.useLocal.map(source(named:))
     try await options.withClient { client in
       let nodes = try await client.allNodes(options.callOptions).map { try ClusterNode(wire: $0) }
+      if !useLocal.isEmpty { try FeatureLevel.dataRecords.require(ofManagersAmong: nodes) }
       var images: [String: String] = [:]
       if deploying.build, !deploying.dryRun { images = try await ImageBuilder(client: client, options: options).build(declared.services, nodes) }
       for attempt in 1... {
         let target = try await DeployTarget(declared, nodes: nodes, prunes: prunes, client, options.callOptions)
         do {
-          let plan = try await makePlan(target, images: images, isQuiet: attempt > 1, client)
-          if deploying.dryRun { return try await show(plan, client) }
+          let plan = try await makePlan(target, images: images, useLocal: useLocal, isQuiet: attempt > 1, client)
+          if deploying.dryRun { return try await show(plan, target, client) }
           return try await apply(plan, client)
         } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
       }
     }
+  }
+
+  private func source(named text: String) throws(WarrenError) -> String {
+    if let source = declared.source(named: text) { return source }
+    let paths = Set(declared.relativePaths.map(\.origin.path)).sorted()
+    throw WarrenError(
+      .invalidArgument,
+      "--use-local \(text.quoted) is not a relative path that the file mounts; nothing was changed; "
+        + (paths.isEmpty ? "it mounts none, so leave the option out" : "use one of \(paths.joined(separator: ", "))"))
   }
 
   /// - Throws: `invalidArgument` when something would be lost.
@@ -52,18 +63,21 @@ struct Deployment {
     for finding in Set(findings).sorted() { Terminal.note(TextTable.singleLine(prefix + finding.description)) }
   }
 
-  private func makePlan(_ target: DeployTarget, images: [String: String], isQuiet: Bool, _ client: WarrenClient) async throws -> ApplyPlan {
-    let (set, seeds, warnings) = try target.adapt(declared, images: images, deploying)
+  private func makePlan(
+    _ target: DeployTarget, images: [String: String], useLocal: [String], isQuiet: Bool, _ client: WarrenClient
+  ) async throws -> ApplyPlan {
+    let adapted = try target.adapt(declared, images: images, deploying)
+    let set = adapted.set
     try set.requiredFeatureLevel.require(ofManagersAmong: target.nodes)
-    var plan = ApplyPlan(set, seeds: seeds, target: target)
+    var plan = ApplyPlan(set, seeds: adapted.seeds, target: target)
+    plan.add(adapted.paths, useLocal: useLocal)
     if prunes { plan.request.pruneStack = set.stack ?? "" }
-    let storesStacks = (try? FeatureLevel.operations.require(ofManagersAmong: target.nodes)) != nil
-    if storesStacks { plan.request.stack = set.stack ?? "" }
+    if target.nodes.managersSupport(.operations) { plan.request.stack = set.stack ?? "" }
     if !isQuiet {
       Self.print(set.notes.dropFirst(declared.notes.count), as: "note: ")
       Self.print(set.warnings.dropFirst(declared.warnings.count), as: "warning: ")
-      for warning in warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
-      try await client.warn(of: set.services.map(\.spec), options.callOptions)
+      for warning in adapted.warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
+      try await client.warn(of: set.services.map(\.spec), nodes: target.nodes, options.callOptions)
     }
     var request = plan.request
     request.dryRun = true
@@ -75,7 +89,8 @@ struct Deployment {
     return plan
   }
 
-  private func show(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
+  private func show(_ plan: ApplyPlan, _ target: DeployTarget, _ client: WarrenClient) async throws {
+    let data = plan.findings.filter(\.isAboutData)
     if isText {
       for change in plan.changes {
         var tasks: [ClusterTask] = []
@@ -85,35 +100,43 @@ struct Deployment {
         Terminal.write(SafeText.lines(try change.description(tasks: tasks)))
       }
       let pruned = plan.findings.filter { $0.kind == .pruned }.map(\.text)
-      for line in plan.preview.changes + pruned + plan.dataLines + plan.socketLines {
+      let dataLines = target.keepsDataRecords ? data.filter { $0.severity != .warning }.map(\.text) : plan.dataLines
+      for line in plan.preview.changes + pruned + dataLines + plan.socketLines {
         Terminal.line(TextTable.singleLine(line))
       }
     } else {
       try write(plan.preview)
     }
-    for warning in plan.preview.warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
+    for warning in plan.otherWarnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
+    for finding in data where finding.severity == .warning { finding.printNote() }
+    try await LocalFileSender(client: client, options: options).preview(plan, isText: isText)
   }
 
   private func apply(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
     var response = plan.preview
+    var findings = plan.findings
     response.services = plan.changes.compactMap(\.answer)
     if plan.changesAnything {
       // With something missing the deploy fails, and should leave no volume behind.
       if !plan.findings.contains(where: { $0.kind == .missingExternal }) {
-        for seed in plan.seeds { try await client.fill(seed, among: plan.preview.volumes, options) }
+        try await LocalFileSender(client: client, options: options).send(plan)
       }
       let committed = try await send(plan.request, client)
       response.services = committed.services
       response.operationID = committed.operationID
       response.previousDeploy = committed.previousDeploy
+      let data = try committed.findings.map(Finding.init(wire:)).filter(\.isAboutData)
+      if !data.isEmpty { findings = findings.filter { !$0.isAboutData } + data }
+      response.findings = findings.map(\.wire)
     }
-    for warning in plan.preview.warnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
+    findings.printAboutData()
+    for warning in plan.otherWarnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
     let results = zip(plan.changes, response.services).map { ApplyResult(change: $0, service: $1) }
     var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
     if response.previousDeploy != 0 { report.wayBack = declared.stack.map { "warren stack rollback \($0)" } }
     if isText { DeployReport.printChanges(plan.preview.changes) } else { try write(response) }
     report.printServices(results)
-    try await report.finish(results, findings: plan.findings, operation: response.operationID)
+    try await report.finish(results, findings: findings, operation: response.operationID)
     if prunes, let stack = declared.stack, plan.request.stack.isEmpty {
       try await StackMembers(stack, client, options).prune(keeping: plan.request, waits: !waiting.detach, isText: isText)
     }

@@ -147,6 +147,14 @@ extension Finding {
   }
 }
 
+extension [Finding] {
+  init(wire: [Warren_V1_Finding]) throws { self = try wire.map(Finding.init(wire:)) }
+
+  func printAboutData() {
+    for finding in self where finding.isAboutData { finding.printNote() }
+  }
+}
+
 extension String {
   var capitalizedFirst: String { prefix(1).uppercased() + dropFirst() }
 }

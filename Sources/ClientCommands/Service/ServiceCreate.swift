@@ -48,11 +48,14 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
     let spec = try spec(fileVariables: try envFile.flatMap(DocumentReader.system.variables(inRawFile:)))
     try spec.validate(checkingImage: ImageText.check)
     try await options.withClient { client in
-      _ = try await client.prepared(spec, options.callOptions)
+      let prepared = try await client.prepared(spec, options.callOptions)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
+      request.localNodeID = prepared.localNodeID
       request.requestID = RequestRecord.ID.random().rawValue
-      let service = try await client.call { try await $0.createService(request, options: options.callOptions) }.service
+      let answer = try await client.call { try await $0.createService(request, options: options.callOptions) }
+      let service = answer.service
+      try [Finding](wire: answer.findings).printAboutData()
       if format.quiet, format.output == .table {
         Terminal.line(service.id)
       } else {
@@ -62,7 +65,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       guard !waiting.detach else { return }
       try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
         .wait(for: ServiceProgress(name: spec.name, goal: .running(replicas: spec.mode.replicas)))
-      try await client.noteAnonymousVolumes(of: service, options.callOptions)
+      try await client.noteAnonymousVolumes(ofNew: service, options.callOptions)
     }
   }
 

@@ -12,12 +12,14 @@ struct ServiceDelete: AsyncParsableCommand {
     aliases: ["rm"])
 
   @Argument(help: "Names or ids of services.", completion: .serviceNames) var names: [String]
-  @Flag(help: "Also delete their anonymous volumes. Named volumes are always kept.") var volumes = false
+  @Flag(help: "Also move their anonymous volumes to the trash. Named volumes are always kept.") var volumes = false
+  @Flag(help: "With --volumes: delete the data at once, not to the trash.") var now = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
+    if now, !volumes { throw ValidationError("--now needs --volumes") }
     if volumes, waiting.detach { throw ValidationError("--volumes has to wait until the tasks are gone; leave --detach out") }
   }
 
@@ -29,7 +31,8 @@ struct ServiceDelete: AsyncParsableCommand {
       let all = try await client.volumesIfAny(options.callOptions)
       for service in services {
         try await delete(service, client)
-        try await client.finish(all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }, options.callOptions) {
+        let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }
+        try await client.finish(used, now: now, options.callOptions) {
           volumes && $0.owner.serviceID == service.id
         }
       }

@@ -25,9 +25,15 @@ struct ServiceRollback: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let old = try await client.service(name, options.callOptions)
-      let service = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
+      let answer = try await client.changeRollout(name, .rollBackTo(to ?? 0), options.callOptions)
+      let service = answer.service
+      let findings = try [Finding](wire: answer.findings)
+      findings.printAboutData()
       try await noteHeldDependants(of: service, client)
-      if !waiting.detach { try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service) }
+      if !waiting.detach {
+        try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
+        try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
+      }
       if format.quiet, format.output == .table { return Terminal.line(service.id) }
       let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
       let text = "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"

@@ -48,6 +48,7 @@ struct ServiceScale: AsyncParsableCommand {
     }
     let answer = try await client.call { try await $0.updateService(request, options: options.callOptions) }
     let service = answer.service
+    try [Finding](wire: answer.findings).printAboutData()
     try format.print(service, id: service.id, text: "✓ Service scaled: \(service.spec.name)\n  Replicas: \(answer.previousReplicas) → \(replicas)\n")
     return service
   }

@@ -20,7 +20,9 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   @OptionGroup(title: "Health") var health: FieldOptions<Self, HealthSection>
   @OptionGroup(title: "Updates") var rollouts: FieldOptions<Self, RolloutSection>
   @Flag(help: "Replace all tasks even if nothing changes, and resolve the image's tag again.") var force = false
-  @Flag(help: "Replace all tasks, with new anonymous volumes. The old ones are kept.") var renewAnonymousVolumes = false
+  @Flag(help: "Replace all tasks, with new anonymous volumes. The old ones go to the trash.")
+  var renewAnonymousVolumes = false
+  @Flag(help: "With --renew-anonymous-volumes: delete the old ones at once, not to the trash.") var now = false
   @Flag(help: "Let replicas that are pinned to a node which is down, draining or removed start elsewhere.") var releasePins = false
   @Flag(help: "Show what would change, task by task, and change nothing.") var plan = false
   @OptionGroup var waiting: WaitOptions
@@ -32,16 +34,23 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
 
   static func options(for field: ServiceField) -> [FieldOption] { FieldOption.update(field) }
 
+  func validate() throws {
+    if now, !renewAnonymousVolumes { throw ValidationError("--now needs --renew-anonymous-volumes") }
+  }
+
   func run() async throws {
     try await options.withClient { client in
+      if now { try await client.require(.dataRecords, options.callOptions) }
       for attempt in 1... {
         let old = try ClusterService(wire: try await client.service(name, options.callOptions))
         let spec = try changed(old.spec)
-        let pinned = try await client.prepared(spec, options.callOptions)
+        let prepared = try await client.prepared(spec, options.callOptions)
         let force = try force || renewAnonymousVolumes || resolvesAgain(old)
-        if plan { return try await show(RolloutPlan(of: old, to: pinned, force: force, at: .now), of: old, client) }
+        if plan {
+          return try await show(RolloutPlan(of: old, to: prepared.spec, force: force, at: .now), of: old, client)
+        }
         do {
-          return try await update(old, to: spec, force: force, client)
+          return try await update(old, to: spec, force: force, from: prepared.localNodeID, client)
         } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
       }
     }
@@ -69,14 +78,23 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     Terminal.write(try Output.render(plan.new.wire, text: text, format: format.output))
   }
 
-  private func update(_ old: ClusterService, to spec: ServiceSpec, force: Bool, _ client: WarrenClient) async throws {
+  private func update(
+    _ old: ClusterService, to spec: ServiceSpec, force: Bool, from localNodeID: String, _ client: WarrenClient
+  ) async throws {
     var request = Warren_V1_UpdateServiceRequest()
     request.id = old.id.rawValue
     request.version = old.meta.version
     request.spec = spec.wire
     (request.force, request.renewAnonymousVolumes, request.releasePins) = (force, renewAnonymousVolumes, releasePins)
+    request.now = now
+    request.localNodeID = localNodeID
     request.requestID = RequestRecord.ID.random().rawValue
-    var service = try await client.call { [request] in try await $0.updateService(request, options: options.callOptions) }.service
+    let answer = try await client.call { [request] in
+      try await $0.updateService(request, options: options.callOptions)
+    }
+    var service = answer.service
+    let findings = try [Finding](wire: answer.findings)
+    findings.printAboutData()
     let isRollout = service.hasRollout && service.rollout.startedAt != old.rollout?.startedAt.wire
     if !waiting.detach {
       // One that is paused has not succeeded because it is asked for again.
@@ -85,6 +103,9 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
       } else if spec.mode != old.spec.mode || releasePins {
         try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
           .wait(for: ServiceProgress(name: service.spec.name, goal: .running(replicas: spec.mode.replicas)))
+      }
+      if isRollout || spec != old.spec {
+        try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
       }
     }
     try report(service, from: old, replaced: isRollout)

@@ -14,17 +14,22 @@ struct StackDelete: AsyncParsableCommand {
     aliases: ["rm", "remove", "down"])
 
   @Argument(help: "Names of stacks.") var names: [String]
-  @Flag(help: "Also delete their volumes, with the data.") var volumes = false
+  @Flag(help: "Also move their volumes to the trash. The data of paths is always kept.") var volumes = false
+  @Flag(help: "With --volumes: delete the data at once, not to the trash.") var now = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
   private var isText: Bool { format.output == .table && !format.quiet }
 
+  func validate() throws {
+    if now, !volumes { throw ValidationError("--now needs --volumes") }
+  }
+
   func run() async throws {
     try await options.withClient { client in
       do {
-        let operations = try await client.deleteStacks(names, withVolumes: volumes, options.callOptions)
+        let operations = try await client.deleteStacks(names, withVolumes: volumes, now: now, options.callOptions)
         var failure: WarrenError?
         for operation in operations {
           failure = try await follow(operation, client) ?? failure

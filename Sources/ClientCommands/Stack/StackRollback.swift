@@ -33,6 +33,7 @@ struct StackRollback: AsyncParsableCommand {
         Terminal.note("note: the deploys between \(target) and \(from) failed, and are skipped")
       }
       let findings = try response.findings.map(Finding.init(wire:))
+      findings.printAboutData()
       if isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = response.services.map { new in ApplyResult(old: before.first { $0.id == new.id }, new: new) }
       var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)

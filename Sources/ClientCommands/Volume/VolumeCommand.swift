@@ -8,7 +8,7 @@ struct VolumeCommand: AsyncParsableCommand {
       "warren service create db --image postgres --mount pgdata:/var/lib/postgresql/data", "warren volume list",
       "warren volume move pgdata --to edge-2"),
     subcommands: [
-      VolumeCreate.self, VolumeList.self, VolumeInspect.self, VolumeDelete.self, VolumePrune.self, VolumeExport.self, VolumeImport.self,
-      VolumeMove.self, VolumeRelease.self, VolumeAdopt.self,
+      VolumeCreate.self, VolumeList.self, VolumeInspect.self, VolumeDelete.self, VolumeUndelete.self, VolumePrune.self,
+      VolumeExport.self, VolumeImport.self, VolumeMove.self, VolumeRelease.self, VolumeAdopt.self,
     ])
 }

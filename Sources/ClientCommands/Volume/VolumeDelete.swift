@@ -6,11 +6,16 @@ import WarrenProto
 
 struct VolumeDelete: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "delete", abstract: "Delete volumes that no service uses, with their data.",
-    discussion: example("warren volume delete pgdata", note: "What a volume with options mounts is not deleted."), aliases: ["rm"])
+    commandName: "delete", abstract: "Move volumes that no service uses to the trash.",
+    discussion: example(
+      "warren volume delete pgdata", "warren volume delete pgdata --now",
+      note: "'warren volume undelete' brings one back for 7 days. Of a path only the record is deleted, never the "
+        + "files. What a volume with options mounts is not deleted."),
+    aliases: ["rm"])
 
   @Argument(help: "Names or ids.", completion: .volumeNames) var names: [String]
   @Flag(help: "Also when its node cannot be reached. Its data then stays on that disk.") var force = false
+  @Flag(help: "Delete the data at once, not to the trash. Also takes what is in the trash.") var now = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -18,11 +23,40 @@ struct VolumeDelete: AsyncParsableCommand {
     try await options.withClient { client in
       // A wrong name is reported before anything is deleted, and so is a volume in use, which is tried first.
       var volumes: [Warren_V1_Volume] = []
-      for name in names { volumes.append(try await client.volume(name, options.callOptions)) }
+      for name in names { volumes.append(try await find(name, client)) }
       for volume in volumes.sorted(by: { $0.services.count > $1.services.count }) {
-        try await client.deleteVolume(volume, force: force, options.callOptions)
-        try format.print(volume, id: volume.id, text: "✓ Volume deleted: \(volume.name)\n")
+        let answer = try await client.deleteVolume(volume, force: force, now: now, options.callOptions)
+        let text = volume.path.isEmpty ? "✓ Volume deleted: \(volume.name)\n" : volume.forgottenText
+        try format.print(volume, id: volume.id, text: text)
+        answer.printNotes(about: volume)
       }
     }
+  }
+
+  private func find(_ name: String, _ client: WarrenClient) async throws -> Warren_V1_Volume {
+    do { return try await client.volume(name, options.callOptions) } catch let error as WarrenError
+      where error.code == .notFound
+    {
+      let trash = (try? await client.deletedVolumes(options.callOptions).volumes) ?? []
+      let found = trash.filter { $0.id == name || $0.name.lowercased() == name.lowercased() }
+      guard let volume = found.first else { throw error }
+      guard now else {
+        throw WarrenError(.notFound, "volume \(name) is in the trash already; to free its space, add --now")
+      }
+      guard found.count == 1 else {
+        throw WarrenError(
+          .invalidArgument,
+          "the trash has \(found.count) volumes named \(name); nothing was deleted; "
+            + "name them by id: \(found.map(\.id).joined(separator: " "))")
+      }
+      return volume
+    }
+  }
+}
+
+extension Warren_V1_Volume {
+  /// What is printed when the record of a path is deleted or released.
+  var forgottenText: String {
+    SafeText.lines("✓ Path forgotten: \(name)\n  Its files stay in \(path) on node \(nodeID)\n")
   }
 }

@@ -2,7 +2,6 @@ import ArgumentParser
 import ClusterModel
 import CommandKit
 import GRPCCore
-import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -17,27 +16,46 @@ struct VolumeImport: AsyncParsableCommand {
   @Argument(help: "The archive, or - for standard input.", completion: .file()) var file: String
   @Option(help: ArgumentHelp("For a volume that has no node yet (default: the one with the fewest tasks).", valueName: "id"), completion: .nodeNames)
   var node = ""
-  @Flag(help: "Delete the data that it has, once the import has succeeded.") var replace = false
+  @Flag(help: "Move the data that it has to the trash, once the import has succeeded.") var replace = false
+  @Flag(help: "With --replace: delete the old data at once, not to the trash.") var now = false
+  @Option(help: ArgumentHelp("Drop this many leading directories from the archive's names.", valueName: "n"))
+  var stripComponents: UInt32 = 0
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
+  func validate() throws {
+    if now, !replace { throw ValidationError("--now needs --replace") }
+  }
+
   func run() async throws {
     let archive = try ArchiveFile(file)
-    let volume = try await options.withClient { try await $0.importVolume(name, from: archive, on: node, replace: replace, options.streamOptions) }
+    let request = Warren_V1_ImportVolumeRequest.with {
+      $0.name = name
+      $0.nodeID = node
+      $0.replace = replace
+      $0.now = now
+      $0.stripComponents = stripComponents
+    }
+    let answer = try await options.withClient { client in
+      if stripComponents > 0 { try await client.require(.dataRecords, options.callOptions) }
+      return try await client.importVolume(request, from: archive, options.streamOptions)
+    }
+    let volume = answer.volume
     try format.print(volume, id: volume.id, text: "✓ Volume imported on \(volume.nodeID): \(volume.name)\n")
+    Terminal.notes(answer.notes)
   }
 }
 
 extension WarrenClient {
   func importVolume(
-    _ name: String, from archive: ArchiveFile, on node: String, replace: Bool = false, _ options: CallOptions
-  ) async throws -> Warren_V1_Volume {
-    let bar = TransferBar(name)
+    _ request: Warren_V1_ImportVolumeRequest, from archive: ArchiveFile, _ options: CallOptions
+  ) async throws -> Warren_V1_ImportVolumeResponse {
+    let bar = TransferBar(request.name)
     defer { bar.finish() }
     return try await archive.reportingReadErrors {
       try await stream { stub in
         try await stub.importVolume(options: options) { writer in
-          try await writer.write(.with { ($0.name, $0.nodeID, $0.replace) = (name, node, replace) })
+          try await writer.write(request)
           var done: Int64 = 0
           while let chunk = try archive.read() {
             try await writer.write(.with { $0.chunk = .init(chunk) })
@@ -45,26 +63,8 @@ extension WarrenClient {
             bar.show("importing", done, of: archive.size)
           }
           try await writer.write(.with { $0.end = true })
-        }.volume
+        }
       }
-    }
-  }
-
-  /// Creates a volume with a copy of a path on this machine, before its first task can find it empty.
-  /// - Parameter planned: the volumes as a dry run has placed them.
-  func fill(_ seed: LocalPaths.Seed, among planned: [Warren_V1_Volume], _ options: GlobalOptions) async throws {
-    let volume = planned.first { $0.name == seed.volume }
-    try await LocalProgram.withTemporaryDirectory { directory in
-      let archive = "\(directory)/seed.tar"
-      let follow = seed.member == "." ? [] : ["--dereference"]
-      try await LocalProgram.run("tar", ["-C", seed.directory, "-cf", archive] + follow + ["--", seed.member], to: "copy \(seed.directory)")
-      let request = Warren_V1_CreateVolumeRequest.with {
-        ($0.name, $0.labels, $0.driver, $0.requestID) = (seed.volume, volume?.labels ?? [:], "local", RequestRecord.ID.random().rawValue)
-      }
-      do { _ = try await call { try await $0.createVolume(request, options: options.callOptions) } } catch let error as WarrenError
-        where error.code == .alreadyExists
-      {}
-      _ = try await importVolume(seed.volume, from: try ArchiveFile(archive), on: volume?.nodeID ?? "", options.streamOptions)
     }
   }
 }

@@ -6,7 +6,8 @@ import WarrenProto
 
 struct VolumeInspect: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "inspect", abstract: "Show everything about a volume.", discussion: example("warren volume inspect pgdata"))
+    commandName: "inspect", abstract: "Show everything about a volume or a path.",
+    discussion: example("warren volume inspect pgdata"))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @OptionGroup var options: GlobalOptions
@@ -17,7 +18,8 @@ struct VolumeInspect: AsyncParsableCommand {
     let row = VolumeRow(volume: volume)
     let head = [
       ("Name", volume.name), ("ID", volume.id), ("Node", volume.nodeID), ("Services", volume.services.joined(separator: ", ")),
-      ("Size", row.size), ("Note", row.note),
+      ("Last users", row.lastUsers), ("Path", volume.path), ("Origin", row.origin), ("Size", row.size),
+      ("Note", row.note),
     ]
     try format.print(volume, id: volume.id, text: try Details.text(volume, head: head))
   }

@@ -6,8 +6,10 @@ import WarrenProto
 
 struct VolumeList: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "List the volumes with their nodes, users and sizes.", discussion: example("warren volume list"), aliases: ["ls"])
+    commandName: "list", abstract: "List the volumes and paths with their nodes, users and sizes.",
+    discussion: example("warren volume list", "warren volume list --deleted"), aliases: ["ls"])
 
+  @Flag(help: "List the volumes in the trash instead.") var deleted = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
   @OptionGroup var watching: WatchOptions
@@ -15,11 +17,20 @@ struct VolumeList: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.volume, .service]) {
-        let list = try await client.allVolumes(askNodes: true, sizes: !format.quiet, options.callOptions)
+        if deleted { return try await trash(client) }
+        let list = try await client.allVolumes(askNodes: true, sizes: !format.quiet, paths: true, options.callOptions)
         for note in list.notes { Terminal.note("note: \(note)") }
         return try Output.render(
           list.volumes, rows: list.volumes.map(VolumeRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
       }
     }
+  }
+
+  private func trash(_ client: WarrenClient) async throws -> String {
+    let list = try await client.deletedVolumes(sizes: !format.quiet, options.callOptions)
+    Terminal.notes(list.notes)
+    return try Output.render(
+      list.volumes, rows: list.volumes.map { DeletedVolumeRow(volume: $0) }, format: format.output, quiet: format.quiet,
+      bold: Terminal.Stream.output.takesStyles)
   }
 }

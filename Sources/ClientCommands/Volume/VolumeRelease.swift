@@ -8,7 +8,9 @@ struct VolumeRelease: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "release", abstract: "Give up a volume's data, so that its tasks start on any node with an empty one.",
     discussion: example(
-      "warren volume release pgdata", note: "For a node that is lost. The data stays on its disk, and is listed as unknown if the node returns."))
+      "warren volume release pgdata",
+      note: "For a node that is lost. The data stays on its disk, and is listed as unknown if the node returns. "
+        + "Of a path only the record is forgotten, never the files."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @OptionGroup var confirmation: Confirmation
@@ -18,12 +20,17 @@ struct VolumeRelease: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let volume = try await client.volume(name, options.callOptions)
-      if !volume.nodeID.isEmpty {
+      if !volume.path.isEmpty {
+        try confirmation.require(
+          "Forget that \(volume.path) is on node \(volume.nodeID), and start its tasks on any node? The files stay.")
+      } else if !volume.nodeID.isEmpty {
         try confirmation.require("Give up the data of \(volume.name) on node \(volume.nodeID), and start its tasks with an empty volume?")
       }
       let request = Warren_V1_ReleaseVolumeRequest.with { ($0.id, $0.requestID) = (volume.id, RequestRecord.ID.random().rawValue) }
-      let released = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }.volume
-      try format.print(released, id: volume.id, text: "✓ Volume released: \(volume.name)\n")
+      let answer = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }
+      try [Finding](wire: answer.findings).printAboutData()
+      let text = volume.path.isEmpty ? "✓ Volume released: \(volume.name)\n" : volume.forgottenText
+      try format.print(answer.volume, id: volume.id, text: text)
     }
   }
 }

@@ -20,9 +20,26 @@ struct VolumeRow: ListDisplayable {
 
   var note: String {
     if volume.unknown { return "unknown to the cluster; adopt or delete it by its id" }
-    if volume.missing { return "its data is missing on its node" }
+    if volume.missing { return "its data is missing on its node" + (pathNote.map { "; \($0)" } ?? "") }
     if volume.hasTransfer { return "being \(volume.transfer.action)" }
+    if let pathNote { return pathNote }
     if volume.hasOwner { return "anonymous, \(volume.owner.target)" + (volume.owner.superseded || volume.owner.renewed ? "; replaced" : "") }
     return ["type", "device"].compactMap { volume.options[$0] }.joined(separator: " ")
+  }
+
+  /// `./data of shop`.
+  var origin: String {
+    guard volume.hasOrigin else { return "" }
+    let path = volume.origin.path.isEmpty ? "a relative path" : volume.origin.path
+    return volume.origin.project.isEmpty ? path : "\(path) of \(volume.origin.project)"
+  }
+
+  var lastUsers: String {
+    volume.lastUsers.map { $0.serviceName + ($0.slot == 0 ? "" : ".\($0.slot)") }.joined(separator: ", ")
+  }
+
+  private var pathNote: String? {
+    guard volume.hasOrigin else { return volume.path.isEmpty ? nil : "path" }
+    return volume.path.isEmpty ? "copy of \(origin)" : "\(origin), in \(volume.path)"
   }
 }

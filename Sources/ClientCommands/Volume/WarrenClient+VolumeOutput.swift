@@ -6,25 +6,20 @@ import WarrenProto
 
 extension WarrenClient {
   /// Deletes some of the volumes of what has been deleted, and lists the others.
-  func finish(_ volumes: [Warren_V1_Volume], _ options: CallOptions, deleting isUnwanted: (Warren_V1_Volume) -> Bool) async throws {
+  func finish(
+    _ volumes: [Warren_V1_Volume], now: Bool = false, _ options: CallOptions,
+    deleting isUnwanted: (Warren_V1_Volume) -> Bool
+  ) async throws {
     for volume in volumes {
-      if isUnwanted(volume) { try await deleteVolume(volume, options) }
+      let answer = isUnwanted(volume) ? try await deleteVolume(volume, now: now, options) : nil
       let place = volume.nodeID.isEmpty ? "" : " on node \(volume.nodeID)"
-      Terminal.note("note: volume \(volume.name)\(place) \(isUnwanted(volume) ? "was deleted" : "is kept")")
+      Terminal.note("note: volume \(volume.name)\(place) \(answer != nil ? "was deleted" : "is kept")")
+      answer?.printNotes(about: volume)
     }
   }
 
-  /// Only a node that has the image knows them, so call it when the service runs.
-  func noteAnonymousVolumes(of service: Warren_V1_Service, _ options: CallOptions) async throws {
-    let paths = Set(try await allTasks(service: service.id, currentOnly: true, options).flatMap(\.status.anonymousVolumes)).sorted()
-    guard let first = paths.first, !service.spec.task.pin, !service.spec.isGlobal else { return }
-    Terminal.note(
-      TextTable.singleLine(
-        "note: \(service.spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a failover leaves behind; "
-          + "a named volume (--mount NAME:\(first)) or --pin keeps it with its data"))
-  }
-
   /// A new volume would hide data that a node has under the same name, as after the restore of an older backup.
+  /// Managers with `FeatureLevel.dataRecords` find that themselves.
   func warnOfUnknownVolumes(_ specs: [ServiceSpec], _ options: CallOptions) async throws {
     var wanted: Set<String> = []
     for spec in specs where !spec.task.namedVolumes.isEmpty {
@@ -41,5 +36,21 @@ extension WarrenClient {
           "warning: volume \(volume.name) starts empty, but node \(volume.nodeID) has earlier data of that name; "
             + "to use that: warren volume adopt \(volume.id)"))
     }
+  }
+}
+
+extension Warren_V1_DeleteVolumeResponse {
+  func printNotes(about volume: Warren_V1_Volume) {
+    // Several unknown volumes may have one name, and so may the volume that is in use.
+    let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
+    let days = VolumeCopy.trashPeriod.components.seconds / 86400
+    let wayBack = "its data is in the trash for \(days) days; to bring it back: warren volume undelete \(name)"
+    Terminal.notes((trashID.isEmpty ? [] : [wayBack]) + notes)
+  }
+}
+
+extension Terminal {
+  static func notes(_ texts: [String]) {
+    for text in texts { note(TextTable.singleLine("note: \(text)")) }
   }
 }

@@ -32,6 +32,7 @@ final class ComposeResources {
       if !isImplicit { reading.set.externals.append(ExternalObject(kind: kind, name: name)) }
       return name
     }
+    if kind == .volume, stated != nil { reading.set.explicitVolumeNames.append(name) }
     let labels = try entry?.value.field("labels").map(ComposeService.labels) ?? [:]
     let declaration = Declaration(
       name: name, labels: labels.merging(reading.set.labels) { $1 }, place: entry?.keyPlace ?? place,

@@ -1,28 +1,30 @@
-import Foundation
+import ClusterModel
+package import Foundation
 
 /// A file or a directory on this machine, listed as far as it is small.
-struct LocalTree {
-  struct Item {
+package struct LocalTree {
+  package struct Item {
     /// Empty for the top, else with a leading slash.
-    let path: String
-    let status: stat
+    package let path: String
+    package let status: stat
 
-    var isFile: Bool { status.st_mode & S_IFMT == S_IFREG }
-    var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
+    package var isFile: Bool { status.st_mode & S_IFMT == S_IFREG }
+    package var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
   }
 
-  static let mostBytes = 16 << 20
-  static let mostItems = 2000
+  package static let mostBytes = 16 << 20
+  package static let mostItems = 2000
+  package static let limits = "over \(ByteCount.text(Int64(mostBytes))) or \(mostItems) files"
 
   /// None when it does not exist. Sorted.
-  private(set) var items: [Item] = []
-  private(set) var bytes = 0
+  package private(set) var items: [Item] = []
+  package private(set) var bytes = 0
   /// It is over a limit, or cannot be read.
-  private(set) var isPartial = false
+  package private(set) var isPartial = false
 
-  var isEmpty: Bool { !isPartial && (items.isEmpty || items.count == 1 && items[0].isDirectory) }
+  package var isEmpty: Bool { !isPartial && (items.isEmpty || items.count == 1 && items[0].isDirectory) }
 
-  init(_ root: String) {
+  package init(_ root: String) {
     var pending = [""]
     while let path = pending.popLast(), !isPartial {
       var status = stat()

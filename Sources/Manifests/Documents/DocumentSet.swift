@@ -10,6 +10,8 @@ package struct DocumentSet {
   /// To be created, unless they exist.
   package var networks: [ClusterNetwork] = []
   package var volumes: [ClusterVolume] = []
+  /// Those of `volumes` whose name the file spells out.
+  package var explicitVolumeNames: [String] = []
   package var secrets: [DeclaredSecret] = []
   package var externals: [ExternalObject] = []
   /// What Warren cannot do, and whose loss would change behaviour.

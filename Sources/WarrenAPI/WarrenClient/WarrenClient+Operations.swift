@@ -6,11 +6,12 @@ package import WarrenProto
 /// While a manager is too old for these, they throw with the reason `managersTooOld`.
 extension WarrenClient {
   package func deleteStacks(
-    _ names: [String], withVolumes: Bool, _ options: CallOptions
+    _ names: [String], withVolumes: Bool, now: Bool = false, _ options: CallOptions
   ) async throws -> [Warren_V1_Operation] {
     let request = Warren_V1_DeleteStacksRequest.with {
       $0.names = names
       $0.volumes = withVolumes
+      $0.now = now
       $0.requestID = RequestRecord.ID.random().rawValue
     }
     return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations

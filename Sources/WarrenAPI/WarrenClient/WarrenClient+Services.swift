@@ -14,11 +14,11 @@ extension WarrenClient {
 
   package func changeRollout(
     _ name: String, _ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, _ options: CallOptions
-  ) async throws -> Warren_V1_Service {
+  ) async throws -> Warren_V1_ChangeRolloutResponse {
     var request = Warren_V1_ChangeRolloutRequest()
     request.id = name
     request.action = action
     request.requestID = RequestRecord.ID.random().rawValue
-    return try await call { [request] in try await $0.changeRollout(request, options: options) }.service
+    return try await call { [request] in try await $0.changeRollout(request, options: options) }
   }
 }

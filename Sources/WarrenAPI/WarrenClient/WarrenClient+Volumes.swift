@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
@@ -8,8 +8,34 @@ extension WarrenClient {
   }
 
   /// All pages, by name.
-  package func allVolumes(askNodes: Bool = false, sizes: Bool = false, _ options: CallOptions) async throws -> Warren_V1_ListVolumesResponse {
-    var request = Warren_V1_ListVolumesRequest.with { ($0.askNodes, $0.sizes) = (askNodes, sizes) }
+  /// - Parameter paths: also the records of paths on nodes.
+  package func allVolumes(
+    askNodes: Bool = false, sizes: Bool = false, paths: Bool = false, _ options: CallOptions
+  ) async throws -> Warren_V1_ListVolumesResponse {
+    let request = Warren_V1_ListVolumesRequest.with {
+      $0.askNodes = askNodes
+      $0.sizes = sizes
+      $0.paths = paths
+    }
+    return try await allPages(of: request, options)
+  }
+
+  /// What is in the nodes' trash, by name. An older manager would answer with the volumes in use.
+  package func deletedVolumes(
+    sizes: Bool = false, _ options: CallOptions
+  ) async throws -> Warren_V1_ListVolumesResponse {
+    try await require(.dataRecords, options)
+    let request = Warren_V1_ListVolumesRequest.with {
+      $0.deleted = true
+      $0.sizes = sizes
+    }
+    return try await allPages(of: request, options)
+  }
+
+  private func allPages(
+    of request: Warren_V1_ListVolumesRequest, _ options: CallOptions
+  ) async throws -> Warren_V1_ListVolumesResponse {
+    var request = request
     var all = Warren_V1_ListVolumesResponse()
     repeat {
       let page = try await call(needing: .volumes) { try await $0.listVolumes(request, options: options) }
@@ -28,8 +54,22 @@ extension WarrenClient {
     }
   }
 
-  package func deleteVolume(_ volume: Warren_V1_Volume, force: Bool = false, _ options: CallOptions) async throws {
-    let request = Warren_V1_DeleteVolumeRequest.with { ($0.id, $0.force, $0.requestID) = (volume.id, force, RequestRecord.ID.random().rawValue) }
-    _ = try await call { try await $0.deleteVolume(request, options: options) }
+  /// - Parameter now: its data does not go to the trash.
+  @discardableResult
+  package func deleteVolume(
+    _ volume: Warren_V1_Volume, force: Bool = false, now: Bool = false, _ options: CallOptions
+  ) async throws -> Warren_V1_DeleteVolumeResponse {
+    let request = Warren_V1_DeleteVolumeRequest.with {
+      $0.id = volume.id
+      $0.force = force
+      $0.now = now
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call { try await $0.deleteVolume(request, options: options) }
+  }
+
+  /// For a request with a field that an older manager would ignore.
+  package func require(_ level: FeatureLevel, _ options: CallOptions) async throws {
+    try level.require(ofManagersAmong: try await allNodes(options).map(ClusterNode.init(wire:)))
   }
 }

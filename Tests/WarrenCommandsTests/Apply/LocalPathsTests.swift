@@ -8,8 +8,8 @@ import Testing
 @Suite struct LocalPathsTests {
   /// Services `a`, `b`… with one mount each, in a project that has `conf/site` and `large/file`.
   private func resolve(
-    _ mounts: String..., localNode: String? = nil, after earlier: LocalPaths? = nil, filled: Set<String> = []
-  ) async throws -> LocalPaths {
+    _ mounts: String..., localNode: String? = nil, after earlier: LegacyPathPlacement? = nil, filled: Set<String> = []
+  ) async throws -> LegacyPathPlacement {
     try await LocalProgram.withTemporaryDirectory { directory in
       for name in ["conf", "large"] { try FileManager.default.createDirectory(atPath: "\(directory)/\(name)", withIntermediateDirectories: true) }
       try Data("text".utf8).write(to: URL(filePath: "\(directory)/conf/site"))
@@ -17,11 +17,11 @@ import Testing
       let services = zip(["a", "b"], mounts).map { "\($0): {image: x, volumes: ['\($1)']}" }.joined(separator: ", ")
       let deployed = Dictionary(uniqueKeysWithValues: earlier?.set.services.map { ($0.spec.name, $0.spec) } ?? [])
       let set = try Documents().stack("services: {\(services)}", directory: directory)
-      return try LocalPaths(set, localNode: localNode, deployed: deployed, filledVolumes: filled)
+      return try LegacyPathPlacement(LocalPaths(set), localNode: localNode, deployed: deployed, filledVolumes: filled)
     }
   }
 
-  private func tasks(_ paths: LocalPaths) -> [TaskSpec] { paths.set.services.map(\.spec.task) }
+  private func tasks(_ paths: LegacyPathPlacement) -> [TaskSpec] { paths.set.services.map(\.spec.task) }
 
   @Test func `A read-only path travels, the same from every checkout`() async throws {
     let paths = try await resolve("./conf:/etc/x:ro", "./conf/site:/site:ro", localNode: "n1")

@@ -1,0 +1,74 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+/// What a service keeps in anonymous volumes, and which of them it no longer mounts. Only a node that has the image
+/// knows its `VOLUME`s, so this is said once the service runs. Pure.
+struct AnonymousVolumeReport {
+  private let spec: Warren_V1_ServiceSpec
+  private let paths: [String]
+  private let hasStarted: Bool
+
+  /// - Parameter tasks: its current ones.
+  init(_ spec: Warren_V1_ServiceSpec, tasks: [Warren_V1_Task]) {
+    self.spec = spec
+    paths = Set(tasks.flatMap(\.status.anonymousVolumes)).sorted()
+    hasStarted = tasks.contains { $0.status.state == .running }
+  }
+
+  var notes: [String] {
+    var notes: [String] = []
+    if let first = paths.first, !spec.task.pin, !spec.isGlobal {
+      notes.append(
+        "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a failover leaves behind; "
+          + "a named volume (--mount NAME:\(first)) or --pin keeps it with its data")
+    }
+    let mounts = spec.task.container.mounts.filter { !$0.source.isEmpty && !$0.readOnly }
+    for path in paths {
+      let below = mounts.map(\.target.normalisedPath).filter { $0 != path && $0.isWithin(path) }
+      if below.isEmpty { continue }
+      notes.append(
+        "\(spec.name) mounts \(below.joined(separator: ", ")) below \(path), and the rest of \(path) is in an "
+          + "anonymous volume; to keep all of it under a name, mount \(path) itself")
+    }
+    return notes
+  }
+
+  /// - Parameter volumes: the service's anonymous volumes.
+  func warnings(about volumes: [Warren_V1_Volume]) -> [String] {
+    guard hasStarted else { return [] }
+    let named = Set(spec.task.container.mounts.map(\.source))
+    return volumes.filter { $0.hasData_p && !paths.contains($0.owner.target) && !named.contains($0.name) }.map {
+      "\(spec.name) no longer mounts the data that it had at \($0.owner.target); that stays in the anonymous volume "
+        + "\($0.name) on node \($0.nodeID); to use it, mount it by name: \($0.name):\($0.owner.target)"
+    }
+  }
+}
+
+extension WarrenClient {
+  func noteAnonymousVolumes(ofNew service: Warren_V1_Service, _ options: CallOptions) async throws {
+    let tasks = try await allTasks(service: service.id, currentOnly: true, options)
+    Terminal.notes(AnonymousVolumeReport(service.spec, tasks: tasks).notes)
+  }
+
+  /// - Parameter findings: those that have been printed. A volume that they report as left behind is not repeated.
+  func reportAnonymousVolumes(
+    of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions
+  ) async throws {
+    guard let first = services.first else { return }
+    let all = try await allTasks(service: services.count == 1 ? first.id : "", currentOnly: true, options)
+    let tasks = Dictionary(grouping: all, by: \.serviceID)
+    let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
+    let anonymous = try await volumesIfAny(options).filter { $0.hasOwner && $0.disposal == .unspecified }
+    let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)
+    for service in services {
+      let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])
+      Terminal.notes(report.notes)
+      for warning in report.warnings(about: volumes[service.spec.name] ?? []) {
+        Terminal.note(TextTable.singleLine("warning: \(warning)"))
+      }
+    }
+  }
+}

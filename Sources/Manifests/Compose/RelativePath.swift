@@ -1,0 +1,80 @@
+package import ClusterModel
+import Foundation
+
+/// A bind mount of a Compose file whose source is a path on this machine.
+package struct RelativePath {
+  /// Its service's index in the set.
+  package let service: Int
+  package let serviceName: String
+  /// The source is absolute.
+  package let mount: Mount
+  let place: Place
+  let project: ComposeProject?
+
+  package var origin: ClusterVolume.Origin { origin(of: mount.source) }
+
+  package var isFile: Bool {
+    var status = stat()
+    return stat(mount.source, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR
+  }
+
+  /// A file, or a directory with entries. What this user may not read counts: it is often a container's data.
+  package var hasContent: Bool {
+    do { return try isFile || !FileManager.default.contentsOfDirectory(atPath: mount.source).isEmpty } catch {
+      return access(mount.source, F_OK) == 0 || errno == EACCES
+    }
+  }
+
+  /// - Parameter path: absolute.
+  func origin(of path: String) -> ClusterVolume.Origin {
+    let own = path.split(separator: "/")
+    let base = (project?.directory ?? "").split(separator: "/")
+    let shared = zip(own, base).prefix { $0 == $1 }.count
+    let start: [Substring] = shared == base.count ? ["."] : base.dropFirst(shared).map { _ in ".." }
+    return .init(project: project?.name ?? "", path: (start + own.dropFirst(shared)).joined(separator: "/"))
+  }
+
+  package func remark(_ text: String) -> DocumentError {
+    DocumentError(place, "\(origin.path) of \(serviceName) \(text)")
+  }
+
+  /// For a first copy that is over the limits.
+  package func tooLarge(for volume: String, directory: String, members: [String]) -> DocumentError {
+    remark(
+      "is too large to send (\(LocalTree.limits)), or cannot be read; run: tar -C '\(directory)' -c "
+        + "\(members.map { "'\($0)'" }.joined(separator: " ")) | warren volume import \(volume) -")
+  }
+}
+
+extension DocumentSet {
+  package var relativePaths: [RelativePath] {
+    services.enumerated().flatMap { index, service in
+      service.spec.task.container.mounts.filter { service.localTargets.contains($0.target) }.map {
+        RelativePath(
+          service: index, serviceName: service.spec.name, mount: $0, place: service.place, project: service.project)
+      }
+    }
+  }
+
+  /// The source of the relative path that a user names: as the file does, or else from the working directory.
+  package func source(named text: String, _ reader: DocumentReader = .system) -> String? {
+    let paths = relativePaths
+    let inProject = paths.first { reader.absolute("\($0.project?.directory ?? "")/\(text)") == $0.mount.source }
+    if let inProject, !text.hasPrefix("/") { return inProject.mount.source }
+    return paths.first { reader.absolute(text) == $0.mount.source }?.mount.source
+  }
+
+  mutating func replace(_ path: RelativePath, with mounts: [Mount]) {
+    let old = services[path.service].spec.task.container.mounts
+    services[path.service].spec.task.container.mounts = old.flatMap { $0 == path.mount ? mounts : [$0] }
+  }
+}
+
+extension String {
+  /// This absolute path and the directories above it, from the root down.
+  var enclosingPaths: [String] {
+    split(separator: "/").reduce(into: ["/"]) { paths, name in
+      paths.append((paths.count == 1 ? "" : paths[paths.count - 1]) + "/" + name)
+    }
+  }
+}

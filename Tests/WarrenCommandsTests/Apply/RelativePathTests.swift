@@ -1,0 +1,98 @@
+import ClusterModel
+import Foundation
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClientCommands
+@testable import Manifests
+
+/// With managers that keep records of data.
+@Suite struct RelativePathTests {
+  /// The stack `shop` with one service, in a project that has `conf/site` and an empty directory `empty`.
+  private func withStack(_ mounts: [String], _ body: (DocumentSet, String) throws -> Void) async throws {
+    try await LocalProgram.withTemporaryDirectory { directory in
+      for name in ["conf", "empty"] {
+        try FileManager.default.createDirectory(atPath: "\(directory)/\(name)", withIntermediateDirectories: true)
+      }
+      try Data("text".utf8).write(to: URL(filePath: "\(directory)/conf/site"))
+      try body(try Documents().stack("services: {a: {image: x, volumes: \(mounts)}}", directory: directory), directory)
+    }
+  }
+
+  private func plan(_ set: DocumentSet, useLocal: [String] = []) throws -> ApplyPlan {
+    let target = DeployTarget(localNode: "n1")
+    let adapted = try target.adapt(set, images: [:], DeployOptions.parse([]))
+    var plan = ApplyPlan(adapted.set, target: target)
+    plan.add(adapted.paths, useLocal: useLocal)
+    return plan
+  }
+
+  @Test func `Writable paths stay bind mounts and are described to the managers`() async throws {
+    try await withStack(["./conf:/a", "./conf/site:/b:ro", "./empty:/c", "../missing:/d", "/srv:/e"]) {
+      set, directory in
+      let request = try plan(set, useLocal: ["\(directory)/conf"]).request
+      let mounts = request.changes[0].relativeMounts
+      #expect(request.changes[0].spec == set.services[0].spec.wire && request.localNodeID == "n1")
+      #expect(mounts.map(\.origin.path) == ["./conf", "./conf/site", "./empty", "../missing"])
+      #expect(mounts.map(\.target) == ["/a", "/b", "/c", "/d"] && Set(mounts.map(\.origin.project)) == ["shop"])
+      #expect(mounts.map(\.file) == [false, true, false, false])
+      #expect(mounts.map(\.hasContent_p) == [true, true, false, false])
+      #expect(mounts.map(\.useLocal) == [true, true, false, false])
+    }
+  }
+
+  @Test(arguments: [("./empty", "./empty"), ("./data/db", "./data"), ("./data", ".")])
+  func `A read-only path without content here keeps its record`(path: String, recorded: String) async throws {
+    try await withStack(["\(path):/a:ro", "./conf:/b:ro"]) { set, _ in
+      let names = Set([recorded, "./conf"].map { ClusterVolume.Origin(project: "shop", path: $0).name })
+      #expect(LocalPaths(set, recorded: names).mounted.map(\.origin.path) == [path])
+      #expect(LocalPaths(set).mounted.isEmpty)
+    }
+  }
+
+  @Test func `A path is named as in the file, or by its absolute path`() async throws {
+    try await withStack(["./conf:/a", "/srv:/b"]) { set, directory in
+      for text in ["./conf", "conf", "conf/", "\(directory)/conf"] {
+        #expect(set.source(named: text) == "\(directory)/conf")
+      }
+      for text in ["./empty", "/srv", "/conf", "conf/site"] { #expect(set.source(named: text) == nil) }
+    }
+  }
+
+  @Test func `The first copy has every mount at its subpath`() async throws {
+    try await withStack(["./conf:/a", "./conf/site:/b", "./empty:/c"]) { set, directory in
+      var plan = try plan(set)
+      var preview = Warren_V1_ApplyServicesResponse()
+      preview.resolvedPaths = [("/a", "conf"), ("/b", "conf/site"), ("/c", "empty")].map { target, subpath in
+        .with {
+          $0.serviceName = "shop_a"
+          $0.target = target
+          $0.subpath = subpath
+          $0.volume.name = "top"
+        }
+      }
+      try plan.setPreview(preview)
+      let copy = try #require(try LocalCopy.all(in: plan).first?.firstCopy())
+      #expect(copy.volume == "top" && copy.directory == directory && copy.members == ["conf/."])
+      for index in preview.resolvedPaths.indices { preview.resolvedPaths[index].volume.path = "/home/x" }
+      try plan.setPreview(preview)
+      #expect(LocalCopy.all(in: plan).isEmpty)
+    }
+  }
+
+  @Test func `Only names that the file spells out are explicit`() throws {
+    let set = try Documents().stack(
+      "{services: {a: {image: x, volumes: ['v:/v', 'w:/w']}}, volumes: {v: {name: shared}, w: {}}}")
+    #expect(try plan(set).request.explicitVolumeNames == ["shared"])
+  }
+
+  @Test func `A warning that repeats a finding about data is dropped`() throws {
+    var plan = try plan(try Documents().stack("services: {a: {image: x}}"))
+    var preview = Warren_V1_ApplyServicesResponse()
+    preview.findings = [Finding(.dataLeftBehind, ObjectName(.volume, "v"), text: "v stays on n1").wire]
+    preview.warnings = ["v stays on n1", "a cannot be placed"]
+    try plan.setPreview(preview)
+    #expect(plan.otherWarnings == ["a cannot be placed"])
+  }
+}
