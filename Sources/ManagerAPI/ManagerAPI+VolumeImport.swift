@@ -10,7 +10,8 @@ extension ManagerAPI {
   package func importVolume(
     request: RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_ImportVolumeResponse {
-    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>>(request.makeAsyncIterator())
+    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>>(
+      request.makeAsyncIterator())
     let first = try await requests.next() ?? .init()
     let archive: ArchiveSource = { write in
       var next: Warren_V1_ImportVolumeRequest? = first
@@ -76,13 +77,19 @@ extension ManagerAPI {
     return notes + (await dispose(of: replaced, toTrash: !request.now))
   }
 
-  private func importNode(_ request: Warren_V1_ImportVolumeRequest, _ volume: ClusterVolume?, in view: StoreView) throws -> NodeID {
+  private func importNode(_ request: Warren_V1_ImportVolumeRequest, _ volume: ClusterVolume?, in view: StoreView) throws
+    -> NodeID
+  {
     if let own = volume?.nodeID {
       if request.nodeID.isEmpty || (try? view.findNode(request.nodeID))?.id == own { return own }
-      throw WarrenError(.failedPrecondition, "volume \(request.name) is on node \(own); leave --node out, or move or release the volume first")
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(request.name) is on node \(own); leave --node out, or move or release the volume first")
     }
     if !request.nodeID.isEmpty { return try Self.volumeNode(request.nodeID, in: view) }
     if let node = view.emptiestNode(where: { $0.obstacleToVolumes == nil }) { return node }
-    throw WarrenError(.failedPrecondition, "no node can take volume \(request.name); none is a ready, active worker; see: warren node list")
+    throw WarrenError(
+      .failedPrecondition,
+      "no node can take volume \(request.name); none is a ready, active worker; see: warren node list")
   }
 }

@@ -44,7 +44,9 @@ extension ManagerAPI {
   }
 
   /// Makes a copy of each locked volume, and switches to all of them in one transaction. The old data stays.
-  func switchToCopies(of volumes: [ClusterVolume], on node: NodeID, _ makeCopy: (ClusterVolume) async throws -> Bool) async throws {
+  func switchToCopies(
+    of volumes: [ClusterVolume], on node: NodeID, _ makeCopy: (ClusterVolume) async throws -> Bool
+  ) async throws {
     var copied: Set<VolumeID> = []
     do {
       for volume in volumes where try await makeCopy(volume) { copied.insert(volume.id) }

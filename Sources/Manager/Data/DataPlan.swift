@@ -44,7 +44,8 @@ package struct DataPlan: Sendable {
   }
 
   private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
-    for service in ids.compactMap(transaction.view.service) where service.spec != transaction.base.service(service.id)?.spec {
+    for service in ids.compactMap(transaction.view.service)
+    where service.spec != transaction.base.service(service.id)?.spec {
       try transaction.view.checkVolumes(of: service)
     }
   }

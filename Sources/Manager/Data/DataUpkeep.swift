@@ -53,10 +53,13 @@ struct DataUpkeep: Sendable {
   private func verify() async throws -> Bool {
     guard let cluster = store.view.cluster, cluster.verifiesData || cluster.restoration != nil else { return true }
     if cluster.verifiesData {
-      for _ in 0..<Int(Self.nodeWait / OperationContext.pollInterval) where !areAllConnected { try await context.pause() }
+      for _ in 0..<Int(Self.nodeWait / OperationContext.pollInterval) where !areAllConnected {
+        try await context.pause()
+      }
     }
     let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
-    let repair = RecordRepair(survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
+    let repair = RecordRepair(
+      survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in store.view.subjectsOfRepair() {
       for finding in try await context.update({ try repair.repair(subject, in: &$0) }) {
         logger.notice("data.found", metadata: ["finding": "\(finding.text)"])

@@ -99,7 +99,9 @@ struct PathPlacement {
     let spec = claimant.spec
     var findings: [Finding] = []
     let known = Set(spec.task.writtenPaths.filter { !knownNodes(of: $0, for: claimant, in: transaction.view).isEmpty })
-    for path in Set(spec.task.writtenPaths).sorted(by: { (known.contains($0) ? 0 : 1, $0) < (known.contains($1) ? 0 : 1, $1) }) {
+    for path in Set(spec.task.writtenPaths).sorted(by: {
+      (known.contains($0) ? 0 : 1, $0) < (known.contains($1) ? 0 : 1, $1)
+    }) {
       let view = transaction.view
       let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
       guard let node = own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else { continue }

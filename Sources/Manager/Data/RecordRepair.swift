@@ -66,7 +66,8 @@ struct RecordRepair {
     record.usedAt = found.copy.usedAt
     try transaction.repoint(record, to: found.copy.dataID, on: found.node, now: now)
     record.nodeID = found.node
-    let text = "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
+    let text =
+      "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
     return [record.finding(.dataFound, text)]
   }
 
@@ -84,7 +85,9 @@ struct RecordRepair {
   }
 
   /// Records the anonymous volumes that the service's slots got after the store's state, and makes them current.
-  private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+  private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
     let name = service.spec.name.lowercased()
     var findings: [Finding] = []
     for found in survey.strays(in: transaction.view, where: { $0.owner?.serviceName.lowercased() == name }) {
@@ -97,7 +100,8 @@ struct RecordRepair {
       }
       guard rivals.allSatisfy({ $0.usedAt ?? .epoch < found.usedAt }) else { continue }
       var record = ClusterVolume(id: .random(), name: found.copy.name)
-      record.owner = .init(serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)
+      record.owner = .init(
+        serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)
       record.usedAt = found.copy.usedAt
       record.addUser(ClusterVolume.User(service.spec))
       try transaction.makeCurrent(record, data: found.copy.dataID, on: found.node, now: now)

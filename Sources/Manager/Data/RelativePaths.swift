@@ -88,7 +88,9 @@ struct RelativePaths {
       record.origin = use.origin
       if record.isPath, transaction.view.volume(named: use.origin.name) == nil { record.name = use.origin.name }
     }
-    if !record.isPath, subpath.isEmpty, isFile(use, record, in: transaction.view) { record.labels[Self.fileLabel] = "true" }
+    if !record.isPath, subpath.isEmpty, isFile(use, record, in: transaction.view) {
+      record.labels[Self.fileLabel] = "true"
+    }
     try transaction.put(record)
     return (record, subpath)
   }
@@ -134,7 +136,9 @@ struct RelativePaths {
       if record.path == use.source { return true }
       return tail.isEmpty || !origin.path.isEmpty ? isMounted : record.path.ends(with: tail)
     }
-    return candidates.min { ($0.path == mounted ? 0 : 1, $0.path.count, $0.id) < ($1.path == mounted ? 0 : 1, $1.path.count, $1.id) }
+    return candidates.min {
+      ($0.path == mounted ? 0 : 1, $0.path.count, $0.id) < ($1.path == mounted ? 0 : 1, $1.path.count, $1.id)
+    }
   }
 
   private func isReplaced(_ record: ClusterVolume, subpath: String, by use: Use, in view: StoreView) -> Bool {
@@ -172,7 +176,8 @@ struct RelativePaths {
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
       record.hasData = true
-      findings.append(record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
+      findings.append(
+        record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
     } else if stray == nil, let node = plan.localNode, canRun(spec, on: node, in: view) {
@@ -234,7 +239,8 @@ struct RelativePaths {
       mount.noCopy = true
       mount.subpath = subpath
       let start = record.hasData || !use.mount.hasContent ? "" : ", which starts with a copy of it"
-      findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(use.text) is the volume \(record.name)\(start)"))
+      findings.append(
+        record.finding(record.hasData ? .dataKept : .dataNew, "\(use.text) is the volume \(record.name)\(start)"))
     }
     spec.task.container.mounts[index] = mount
     resolved.append(ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath))

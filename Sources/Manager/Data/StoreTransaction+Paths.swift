@@ -10,7 +10,8 @@ extension StoreTransaction {
     _ path: String, on node: NodeID, for user: ClusterVolume.User, _ survey: DataSurvey = DataSurvey()
   ) throws -> ClusterVolume {
     let existing = PathRecords(view.volumes)[path].filter { $0.nodeID == node }
-    var record = existing.first { $0.hasUser(user.service) } ?? existing.first
+    var record =
+      existing.first { $0.hasUser(user.service) } ?? existing.first
       ?? ClusterVolume(id: .random(), path: path, on: node)
     if survey.state(of: path, on: node) == .hasContent { record.hasData = true }
     if !record.hasUser(user.service, slot: 0) { record.addUser(user) }
@@ -25,7 +26,8 @@ extension StoreTransaction {
     var moved = record
     moved.nodeID = node
     try put(moved)
-    return moved.finding(.dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
+    return moved.finding(
+      .dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
   }
 
   mutating func unpin(_ services: [String], from node: NodeID) throws {

@@ -62,8 +62,8 @@ extension StoreTransaction {
   private mutating func noteDiscard(of volume: ClusterVolume, now: Timestamp) throws {
     guard var cluster = view.cluster, volume.name != volume.path, view.supports(.dataRecords) else { return }
     cluster.discardedVolumes[volume.name.lowercased()] = max(now, volume.usedAt ?? now)
-    let surplus = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.dropFirst(Self.mostDiscards)
-    for (name, _) in surplus { cluster.discardedVolumes[name] = nil }
+    let newestFirst = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }
+    for (name, _) in newestFirst.dropFirst(Self.mostDiscards) { cluster.discardedVolumes[name] = nil }
     try put(cluster)
   }
 
@@ -135,7 +135,8 @@ extension ClusterVolume {
   package func requireOwnData(toBe action: String) throws(WarrenError) {
     if isPath {
       throw WarrenError(
-        .failedPrecondition, "\(placeText) cannot be \(action); it is a path, whose files Warren does not keep; use it directly")
+        .failedPrecondition,
+        "\(placeText) cannot be \(action); it is a path, whose files Warren does not keep; use it directly")
     }
     if options.isEmpty { return }
     throw WarrenError(

@@ -12,7 +12,8 @@ extension StoreView {
     }
     if found.count == 1, let volume = found.first { return volume }
     let problem = found.isEmpty ? "does not exist" : "names \(found.count) records; use the id of one"
-    throw WarrenError(found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
+    throw WarrenError(
+      found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
   }
 
   /// Nil where `findVolume` finds none.
@@ -123,12 +124,12 @@ extension StoreView {
   /// A worker of 0.2.0 says nothing of paths, but a container that runs has them.
   private func pathsMounted(_ report: TaskStatus, of task: ClusterTask) -> [ClusterVolume] {
     guard report.hasMountedVolumes || [.running, .complete].contains(report.state) else { return [] }
-    return Set(task.paths.compactMap { binding in volume(binding.volumeID).flatMap { $0.dataID == binding.dataID ? $0 : nil } })
-      .filter { !$0.hasData }.map { record in
-        var record = record
-        record.hasData = true
-        return record
-      }
+    let mounted = Set(task.paths.map(\.dataID))
+    return Set(task.paths.map(\.volumeID)).sorted().compactMap { id in
+      guard var record = volume(id), !record.hasData, mounted.contains(record.dataID) else { return nil }
+      record.hasData = true
+      return record
+    }
   }
 
   private func volumesMounted(_ report: TaskStatus, of task: ClusterTask) -> [ClusterVolume] {
@@ -145,7 +146,8 @@ extension StoreView {
       if isNew, let service = service(task.serviceID) { own.addUser(ClusterVolume.User(service.spec)) }
       if binding.isAnonymous, task.slot > 0, isNew || isSlots && own.owner?.isSuperseded == true {
         let others = volumes.filter { other in
-          other.id != own.id && other.owner?.isCurrent == true && own.owner.map { other.owner?.isSameMount(as: $0) } == true
+          guard other.id != own.id, let owner = other.owner, owner.isCurrent else { return false }
+          return own.owner?.isSameMount(as: owner) == true
         }
         own.owner?.isSuperseded = !isSlots && !others.isEmpty
         for var other in others where isSlots {

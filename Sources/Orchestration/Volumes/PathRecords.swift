@@ -1,7 +1,7 @@
 package import ClusterModel
 
-/// The records of paths on nodes, and which slots have a claim on them. A deploy makes the claims; the scheduler follows
-/// them, and adds those of slots that it places freely.
+/// The records of paths on nodes, and which slots have a claim on them. A deploy makes the claims; the scheduler
+/// follows them, and adds those of slots that it places freely.
 package struct PathRecords {
   private var byPath: [String: [ClusterVolume]] = [:]
 
@@ -62,7 +62,9 @@ extension ClusterVolume {
 }
 
 extension ClusterVolume.User {
-  package init(_ spec: ServiceSpec, slot: Int = 0) { self.init(service: spec.name, stack: spec.stack ?? "", slot: slot) }
+  package init(_ spec: ServiceSpec, slot: Int = 0) {
+    self.init(service: spec.name, stack: spec.stack ?? "", slot: slot)
+  }
 
   fileprivate func `is`(_ name: String, slot: Int?) -> Bool {
     (slot == nil || self.slot == slot) && service.lowercased() == name.lowercased()

@@ -107,7 +107,7 @@ import Testing
 
   @Test mutating func itDoesNotStartOnADeletedVolume() throws {
     try fixture.deploy(.init(services: [StackFixture.service("web")]), prunes: true)
-    try fixture.cluster.update { try $0.delete(try $0.view.findVolume("data")) }
+    try fixture.cluster.update { try $0.delete(try $0.view.findVolume("data"), now: .epoch) }
     #expect(refusal()?.message.contains("volume data has been deleted") == true)
   }
 
