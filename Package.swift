@@ -154,7 +154,9 @@ let package = Package(
       ],
       small),
     library("HostNetwork", ["ChildInput", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .subprocess, .systemPackage]),
-    library("VolumeStorage", ["ChildInput", "CLinux", "ClusterModel", .asyncAlgorithms, .subprocess, .systemPackage]),
+    library(
+      "VolumeStorage",
+      ["ChildInput", "CLinux", "ClusterModel", .asyncAlgorithms, .crypto, .subprocess, .systemPackage]),
     library(
       "HealthProbes", ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix]),
     library("Manifests", ["ClusterModel", "OCI", .yams], small),

@@ -96,6 +96,7 @@ struct RPCPolicy: Sendable {
     "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ListVolumes": RPCPolicy(.admins, .forwardedToLeader),
     "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "SyncFiles": RPCPolicy(.admins, .forwardedToLeader),
     "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader),
     "MoveVolume": RPCPolicy(.admins, .forwardedToLeader),
     "ExportVolume": RPCPolicy(.admins, .forwardedToLeader),

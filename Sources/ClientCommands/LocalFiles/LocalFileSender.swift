@@ -10,12 +10,16 @@ struct LocalFileSender {
   let options: GlobalOptions
 
   /// Says what `send` would do.
+  /// - Parameter isText: false keeps standard output free for JSON or ids.
   func preview(_ plan: ApplyPlan, isText: Bool) async throws {
-    for copy in LocalCopy.all(in: plan) where !copy.volume.hasData_p {
-      guard try copy.firstCopy() != nil, isText else { continue }
-      for root in copy.roots {
-        Terminal.line(TextTable.singleLine("\(root.path.origin.path) would be copied to volume \(copy.volume.name)"))
+    for copy in LocalCopy.all(in: plan) {
+      var notes: [String] = []
+      if copy.volume.hasData_p {
+        notes = try await update(copy, isDryRun: true)
+      } else if try copy.firstCopy() != nil {
+        notes = copy.roots.map { "\($0.path.origin.path) would be copied to volume \(copy.volume.name)" }
       }
+      if isText { for note in notes { Terminal.line(TextTable.singleLine(note)) } } else { Terminal.notes(notes) }
     }
   }
 
@@ -25,11 +29,48 @@ struct LocalFileSender {
     // One that is too large fails the deploy before anything is sent.
     let seeds = try copies.map { $0.volume.hasData_p ? nil : try $0.firstCopy() }
     for (copy, seed) in zip(copies, seeds) {
-      guard let seed else { continue }
-      try await fill(copy.volume, seed)
-      Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
+      if let seed {
+        try await fill(copy.volume, seed)
+        Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
+        // This records the base. Without one the next deploy reports conflicts, or why it cannot compare.
+        _ = try? await client.syncFiles(LocalSnapshot(copy).sync, to: copy.volume.name, options.streamOptions)
+      } else if copy.volume.hasData_p {
+        Terminal.notes(try await update(copy, isDryRun: false))
+      }
     }
   }
+
+  /// Sends what has changed. The deploy goes on with a warning when that is not possible.
+  /// - Returns: the notes to print.
+  private func update(_ copy: LocalCopy, isDryRun: Bool) async throws -> [String] {
+    for part in copy.parts where part.useLocal && !part.hasContent {
+      Self.warn("\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
+    }
+    if copy.roots.isEmpty { return [] }
+    do {
+      let snapshot = try LocalSnapshot(copy)
+      var sync = snapshot.sync
+      sync.isDryRun = true
+      var answer = try await client.syncFiles(sync, to: copy.volume.name, options.streamOptions)
+      if !isDryRun, answer.report.changesAnything {
+        sync.isDryRun = false
+        sync.contents = answer.report.written.filter { sync.files[$0]?.kind == .file }
+        let contents = snapshot.bytes(of: sync.contents)
+        answer = try await client.syncFiles(sync, contents: contents, to: copy.volume.name, options.streamOptions)
+      }
+      let messages = SyncMessages(answer, for: copy, files: sync.files, isDryRun: isDryRun)
+      for warning in messages.warnings { Self.warn(warning) }
+      return messages.notes
+    } catch let error as WarrenError where error.code != .cancelled {
+      let paths = copy.roots.map(\.path.origin.path).joined(separator: ", ")
+      Self.warn(
+        "\(paths): local changes \(isDryRun ? "would not be" : "were not") sent to volume \(copy.volume.name); "
+          + error.message)
+      return []
+    }
+  }
+
+  private static func warn(_ text: String) { Terminal.note(TextTable.singleLine("warning: \(text)")) }
 
   /// Creates a volume with a copy of paths on this machine, before its first task can find it empty.
   /// - Parameter volume: as the dry run has placed it.

@@ -23,6 +23,11 @@ package protocol VolumeOperations: Sendable {
   func restoreVolume(_ data: String) async throws
   func listTrash(withSizes: Bool) async throws -> [VolumeCopy]
   func surveyData(paths: [String]) async throws -> NodeData
+  /// Compares a client's files with the volume's and with its base, and writes what may be written.
+  func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport
+  /// The client's files as they were last sent; nil when that is not known.
+  func syncBase(of data: String) async throws -> FileTree?
+  func setSyncBase(_ base: FileTree, of data: String) async throws
 }
 
 package typealias ArchiveWriter = @Sendable ([UInt8]) async throws -> Void

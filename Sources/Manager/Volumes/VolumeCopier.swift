@@ -69,6 +69,7 @@ package struct VolumeCopier: Sendable {
         "the copy of volume \(volume.name) on node \(node) differs; the volume stays on \(from); "
           + "check that node's disk")
     }
+    await source.copySyncBase(of: volume.dataID, to: target, as: new)
     return true
   }
 }

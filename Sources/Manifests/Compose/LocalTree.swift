@@ -12,8 +12,8 @@ package struct LocalTree {
     package var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
   }
 
-  package static let mostBytes = 16 << 20
-  package static let mostItems = 2000
+  package static let mostBytes = FileSync.mostBytes
+  package static let mostItems = FileSync.mostFiles
   package static let limits = "over \(ByteCount.text(Int64(mostBytes))) or \(mostItems) files"
 
   /// None when it does not exist. Sorted.

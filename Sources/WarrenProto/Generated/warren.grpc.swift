@@ -638,6 +638,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "SyncFiles" metadata.
+        package enum SyncFiles: Sendable {
+            /// Request type for "SyncFiles".
+            package typealias Input = Warren_V1_SyncFilesRequest
+            /// Response type for "SyncFiles".
+            package typealias Output = Warren_V1_SyncFilesResponse
+            /// Descriptor for "SyncFiles".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "SyncFiles",
+                type: .clientStreaming
+            )
+        }
         /// Namespace for "AdoptVolume" metadata.
         package enum AdoptVolume: Sendable {
             /// Request type for "AdoptVolume".
@@ -869,6 +882,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             UndeleteVolume.descriptor,
             ListVolumes.descriptor,
             ReleaseVolume.descriptor,
+            SyncFiles.descriptor,
             AdoptVolume.descriptor,
             MoveVolume.descriptor,
             ExportVolume.descriptor,
@@ -1652,6 +1666,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ReleaseVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ReleaseVolumeResponse>
+
+        /// Handle the "SyncFiles" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_SyncFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_SyncFilesResponse` messages.
+        func syncFiles(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_SyncFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SyncFilesResponse>
 
         /// Handle the "AdoptVolume" method.
         ///
@@ -2617,6 +2645,20 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ReleaseVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ReleaseVolumeResponse>
+
+        /// Handle the "SyncFiles" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_SyncFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_SyncFilesResponse` message.
+        func syncFiles(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_SyncFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_SyncFilesResponse>
 
         /// Handle the "AdoptVolume" method.
         ///
@@ -3586,6 +3628,20 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ReleaseVolumeResponse
 
+        /// Handle the "SyncFiles" method.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Warren_V1_SyncFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_SyncFilesResponse` to respond with.
+        func syncFiles(
+            request: GRPCCore.RPCAsyncSequence<Warren_V1_SyncFilesRequest, any Swift.Error>,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_SyncFilesResponse
+
         /// Handle the "AdoptVolume" method.
         ///
         /// - Parameters:
@@ -4326,6 +4382,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.SyncFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SyncFilesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SyncFilesResponse>(),
+            handler: { request, context in
+                try await self.syncFiles(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.AdoptVolume.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AdoptVolumeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AdoptVolumeResponse>(),
@@ -4986,6 +5053,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ReleaseVolumeResponse> {
         let response = try await self.releaseVolume(
             request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func syncFiles(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_SyncFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SyncFilesResponse> {
+        let response = try await self.syncFiles(
+            request: request,
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
@@ -5774,6 +5852,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         return GRPCCore.ServerResponse<Warren_V1_ReleaseVolumeResponse>(
             message: try await self.releaseVolume(
                 request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func syncFiles(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_SyncFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_SyncFilesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_SyncFilesResponse>(
+            message: try await self.syncFiles(
+                request: request.messages,
                 context: context
             ),
             metadata: [:]
@@ -6965,6 +7056,25 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ReleaseVolumeResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ReleaseVolumeResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SyncFiles" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_SyncFilesRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_SyncFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SyncFilesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func syncFiles<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_SyncFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SyncFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SyncFilesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SyncFilesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "AdoptVolume" method.
@@ -8752,6 +8862,36 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "SyncFiles" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_SyncFilesRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_SyncFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SyncFilesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func syncFiles<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_SyncFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SyncFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SyncFilesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SyncFilesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.clientStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.SyncFiles.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "AdoptVolume" method.
         ///
         /// - Parameters:
@@ -10431,6 +10571,31 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ReleaseVolumeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ReleaseVolumeResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SyncFiles" method.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Warren_V1_SyncFilesRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func syncFiles<Result>(
+        request: GRPCCore.StreamingClientRequest<Warren_V1_SyncFilesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SyncFilesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.syncFiles(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SyncFilesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SyncFilesResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -12233,6 +12398,36 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.releaseVolume(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SyncFiles" method.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func syncFiles<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Warren_V1_SyncFilesRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SyncFilesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Warren_V1_SyncFilesRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.syncFiles(
             request: request,
             options: options,
             onResponse: handleResponse

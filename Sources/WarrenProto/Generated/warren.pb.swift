@@ -1270,6 +1270,98 @@ package nonisolated enum Warren_V1_LogStream: SwiftProtobuf.Enum, Swift.CaseIter
 
 }
 
+package nonisolated enum Warren_V1_SyncRule: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+
+  /// what the cluster has changed stays
+  case merge // = 1
+  case overwrite // = 2
+  case skip // = 3
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .merge
+    case 2: self = .overwrite
+    case 3: self = .skip
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .merge: return 1
+    case .overwrite: return 2
+    case .skip: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_SyncRule] = [
+    .unspecified,
+    .merge,
+    .overwrite,
+    .skip,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_SyncedFileKind: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case file // = 1
+  case directory // = 2
+  case link // = 3
+
+  /// in a base only: nothing is known of it
+  case other // = 4
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .file
+    case 2: self = .directory
+    case 3: self = .link
+    case 4: self = .other
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .file: return 1
+    case .directory: return 2
+    case .link: return 3
+    case .other: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_SyncedFileKind] = [
+    .unspecified,
+    .file,
+    .directory,
+    .link,
+    .other,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_Suffrage: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -7053,6 +7145,174 @@ package nonisolated struct Warren_V1_ImportVolumeResponse: Sendable {
   fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
+/// Sends a client's changes to the volume that holds a copy of a relative path.
+package nonisolated struct Warren_V1_SyncFilesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// In the first message.
+  package var volume: String = String()
+
+  package var sync: Warren_V1_FileSync {
+    get {_sync ?? Warren_V1_FileSync()}
+    set {_sync = newValue}
+  }
+  /// Returns true if `sync` has been explicitly set.
+  package var hasSync: Bool {self._sync != nil}
+  /// Clears the value of `sync`. Subsequent reads from it will return its default value.
+  package mutating func clearSync() {self._sync = nil}
+
+  /// In the others: of the files that sync.contents names, one after another.
+  package var chunk: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _sync: Warren_V1_FileSync? = nil
+}
+
+package nonisolated struct Warren_V1_SyncFilesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var report: Warren_V1_FileSyncReport {
+    get {_report ?? Warren_V1_FileSyncReport()}
+    set {_report = newValue}
+  }
+  /// Returns true if `report` has been explicitly set.
+  package var hasReport: Bool {self._report != nil}
+  /// Clears the value of `report`. Subsequent reads from it will return its default value.
+  package mutating func clearReport() {self._report = nil}
+
+  package var restartsUsers: Bool = false
+
+  /// of the cluster's versions of report.displaced
+  package var trashID: String = String()
+
+  package var notes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _report: Warren_V1_FileSyncReport? = nil
+}
+
+package nonisolated struct Warren_V1_FileSync: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the client's
+  package var tree: Warren_V1_FileTree {
+    get {_tree ?? Warren_V1_FileTree()}
+    set {_tree = newValue}
+  }
+  /// Returns true if `tree` has been explicitly set.
+  package var hasTree: Bool {self._tree != nil}
+  /// Clears the value of `tree`. Subsequent reads from it will return its default value.
+  package mutating func clearTree() {self._tree = nil}
+
+  /// By subpath, empty for the top. The innermost rule applies, and a path without one is not touched.
+  package var rules: Dictionary<String,Warren_V1_SyncRule> = [:]
+
+  package var contents: [String] = []
+
+  package var dryRun: Bool = false
+
+  /// From a manager to a node only.
+  package var dataID: String = String()
+
+  /// wait until no container uses it
+  package var exclusive: Bool = false
+
+  /// the directory to make for the cluster's versions
+  package var displaced: Warren_V1_Volume {
+    get {_displaced ?? Warren_V1_Volume()}
+    set {_displaced = newValue}
+  }
+  /// Returns true if `displaced` has been explicitly set.
+  package var hasDisplaced: Bool {self._displaced != nil}
+  /// Clears the value of `displaced`. Subsequent reads from it will return its default value.
+  package mutating func clearDisplaced() {self._displaced = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _tree: Warren_V1_FileTree? = nil
+  fileprivate var _displaced: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_FileTree: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var files: [Warren_V1_SyncedFile] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_SyncedFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// below the top of the volume
+  package var path: String = String()
+
+  package var kind: Warren_V1_SyncedFileKind = .unspecified
+
+  package var size: Int64 = 0
+
+  /// a file's SHA-256 in base64, or a link's target
+  package var digest: String = String()
+
+  package var mode: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Except in written, a database is named once, by its file or directory.
+package nonisolated struct Warren_V1_FileSyncReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var written: [String] = []
+
+  package var removed: [String] = []
+
+  /// changed on the client, and not written
+  package var conflicts: [String] = []
+
+  /// removed on the client only
+  package var kept: [String] = []
+
+  /// only there, and left as they are
+  package var changedInCluster: [String] = []
+
+  /// changed in the cluster, and overwritten or removed
+  package var displaced: [String] = []
+
+  package var replacesDatabase: Bool = false
+
+  /// in the volume, or in what the node keeps of the last files that were sent
+  package var changesAnything: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_ListVolumesRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -7768,6 +8028,14 @@ nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LOG_STREAM_UNSPECIFIED\0\u{1}LOG_STREAM_STDOUT\0\u{1}LOG_STREAM_STDERR\0")
+}
+
+nonisolated extension Warren_V1_SyncRule: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SYNC_RULE_UNSPECIFIED\0\u{1}SYNC_RULE_MERGE\0\u{1}SYNC_RULE_OVERWRITE\0\u{1}SYNC_RULE_SKIP\0")
+}
+
+nonisolated extension Warren_V1_SyncedFileKind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SYNCED_FILE_KIND_UNSPECIFIED\0\u{1}SYNCED_FILE_KIND_FILE\0\u{1}SYNCED_FILE_KIND_DIRECTORY\0\u{1}SYNCED_FILE_KIND_LINK\0\u{1}SYNCED_FILE_KIND_OTHER\0")
 }
 
 nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
@@ -17682,6 +17950,308 @@ nonisolated extension Warren_V1_ImportVolumeResponse: SwiftProtobuf.Message, Swi
   package static func ==(lhs: Warren_V1_ImportVolumeResponse, rhs: Warren_V1_ImportVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
     if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SyncFilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SyncFilesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}sync\0\u{1}chunk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.volume) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._sync) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.chunk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.volume.isEmpty {
+      try visitor.visitSingularStringField(value: self.volume, fieldNumber: 1)
+    }
+    try { if let v = self._sync {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.chunk.isEmpty {
+      try visitor.visitSingularBytesField(value: self.chunk, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SyncFilesRequest, rhs: Warren_V1_SyncFilesRequest) -> Bool {
+    if lhs.volume != rhs.volume {return false}
+    if lhs._sync != rhs._sync {return false}
+    if lhs.chunk != rhs.chunk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SyncFilesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SyncFilesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}report\0\u{3}restarts_users\0\u{3}trash_id\0\u{1}notes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._report) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.restartsUsers) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.trashID) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._report {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.restartsUsers != false {
+      try visitor.visitSingularBoolField(value: self.restartsUsers, fieldNumber: 2)
+    }
+    if !self.trashID.isEmpty {
+      try visitor.visitSingularStringField(value: self.trashID, fieldNumber: 3)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SyncFilesResponse, rhs: Warren_V1_SyncFilesResponse) -> Bool {
+    if lhs._report != rhs._report {return false}
+    if lhs.restartsUsers != rhs.restartsUsers {return false}
+    if lhs.trashID != rhs.trashID {return false}
+    if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FileSync: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileSync"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tree\0\u{1}rules\0\u{1}contents\0\u{3}dry_run\0\u{3}data_id\0\u{1}exclusive\0\u{1}displaced\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._tree) }()
+      case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufEnumMap<SwiftProtobuf.ProtobufString,Warren_V1_SyncRule>.self, value: &self.rules) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.contents) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.exclusive) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._displaced) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._tree {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.rules.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufEnumMap<SwiftProtobuf.ProtobufString,Warren_V1_SyncRule>.self, value: self.rules, fieldNumber: 2)
+    }
+    if !self.contents.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.contents, fieldNumber: 3)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 4)
+    }
+    if !self.dataID.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 5)
+    }
+    if self.exclusive != false {
+      try visitor.visitSingularBoolField(value: self.exclusive, fieldNumber: 6)
+    }
+    try { if let v = self._displaced {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FileSync, rhs: Warren_V1_FileSync) -> Bool {
+    if lhs._tree != rhs._tree {return false}
+    if lhs.rules != rhs.rules {return false}
+    if lhs.contents != rhs.contents {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.dataID != rhs.dataID {return false}
+    if lhs.exclusive != rhs.exclusive {return false}
+    if lhs._displaced != rhs._displaced {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FileTree: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileTree"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FileTree, rhs: Warren_V1_FileTree) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SyncedFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SyncedFile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}kind\0\u{1}size\0\u{1}digest\0\u{1}mode\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.mode) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 2)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 3)
+    }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 4)
+    }
+    if self.mode != 0 {
+      try visitor.visitSingularUInt32Field(value: self.mode, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SyncedFile, rhs: Warren_V1_SyncedFile) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.mode != rhs.mode {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FileSyncReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileSyncReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}written\0\u{1}removed\0\u{1}conflicts\0\u{1}kept\0\u{3}changed_in_cluster\0\u{1}displaced\0\u{3}replaces_database\0\u{3}changes_anything\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.written) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.removed) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.conflicts) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.kept) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.changedInCluster) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.displaced) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.replacesDatabase) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.changesAnything) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.written.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.written, fieldNumber: 1)
+    }
+    if !self.removed.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removed, fieldNumber: 2)
+    }
+    if !self.conflicts.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.conflicts, fieldNumber: 3)
+    }
+    if !self.kept.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.kept, fieldNumber: 4)
+    }
+    if !self.changedInCluster.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.changedInCluster, fieldNumber: 5)
+    }
+    if !self.displaced.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.displaced, fieldNumber: 6)
+    }
+    if self.replacesDatabase != false {
+      try visitor.visitSingularBoolField(value: self.replacesDatabase, fieldNumber: 7)
+    }
+    if self.changesAnything != false {
+      try visitor.visitSingularBoolField(value: self.changesAnything, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FileSyncReport, rhs: Warren_V1_FileSyncReport) -> Bool {
+    if lhs.written != rhs.written {return false}
+    if lhs.removed != rhs.removed {return false}
+    if lhs.conflicts != rhs.conflicts {return false}
+    if lhs.kept != rhs.kept {return false}
+    if lhs.changedInCluster != rhs.changedInCluster {return false}
+    if lhs.displaced != rhs.displaced {return false}
+    if lhs.replacesDatabase != rhs.replacesDatabase {return false}
+    if lhs.changesAnything != rhs.changesAnything {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -857,6 +857,32 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .surveyData(newValue)}
   }
 
+  /// its contents are the input
+  package var syncFiles: Warren_V1_FileSync {
+    get {
+      if case .syncFiles(let v)? = request {return v}
+      return Warren_V1_FileSync()
+    }
+    set {request = .syncFiles(newValue)}
+  }
+
+  package var getSyncBase: Warren_V1_VolumeOperation {
+    get {
+      if case .getSyncBase(let v)? = request {return v}
+      return Warren_V1_VolumeOperation()
+    }
+    set {request = .getSyncBase(newValue)}
+  }
+
+  /// data_id and tree
+  package var setSyncBase: Warren_V1_FileSync {
+    get {
+      if case .setSyncBase(let v)? = request {return v}
+      return Warren_V1_FileSync()
+    }
+    set {request = .setSyncBase(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -890,6 +916,11 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case restoreVolume(Warren_V1_VolumeOperation)
     case listTrash(Warren_V1_VolumeOperation)
     case surveyData(Warren_V1_SurveyOperation)
+    /// its contents are the input
+    case syncFiles(Warren_V1_FileSync)
+    case getSyncBase(Warren_V1_VolumeOperation)
+    /// data_id and tree
+    case setSyncBase(Warren_V1_FileSync)
 
   }
 
@@ -1195,6 +1226,23 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .checksum(newValue)}
   }
 
+  package var synced: Warren_V1_FileSyncReport {
+    get {
+      if case .synced(let v)? = output {return v}
+      return Warren_V1_FileSyncReport()
+    }
+    set {output = .synced(newValue)}
+  }
+
+  /// absent if there is none
+  package var syncBase: Warren_V1_FileTree {
+    get {
+      if case .syncBase(let v)? = output {return v}
+      return Warren_V1_FileTree()
+    }
+    set {output = .syncBase(newValue)}
+  }
+
   package var usage: Warren_V1_ListUsageResponse {
     get {
       if case .usage(let v)? = output {return v}
@@ -1241,6 +1289,9 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     /// a piece of it
     case archive(Data)
     case checksum(String)
+    case synced(Warren_V1_FileSyncReport)
+    /// absent if there is none
+    case syncBase(Warren_V1_FileTree)
     case usage(Warren_V1_ListUsageResponse)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
@@ -2391,7 +2442,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2635,6 +2686,45 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .surveyData(v)
         }
       }()
+      case 30: try {
+        var v: Warren_V1_FileSync?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .syncFiles(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .syncFiles(v)
+        }
+      }()
+      case 31: try {
+        var v: Warren_V1_VolumeOperation?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .getSyncBase(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .getSyncBase(v)
+        }
+      }()
+      case 32: try {
+        var v: Warren_V1_FileSync?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .setSyncBase(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .setSyncBase(v)
+        }
+      }()
       default: break
       }
     }
@@ -2726,6 +2816,18 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .surveyData?: try {
       guard case .surveyData(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+    }()
+    case .syncFiles?: try {
+      guard case .syncFiles(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+    }()
+    case .getSyncBase?: try {
+      guard case .getSyncBase(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+    }()
+    case .setSyncBase?: try {
+      guard case .setSyncBase(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
     }()
     default: break
     }
@@ -3061,7 +3163,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3247,6 +3349,32 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .note(v)
         }
       }()
+      case 30: try {
+        var v: Warren_V1_FileSyncReport?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .synced(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .synced(v)
+        }
+      }()
+      case 31: try {
+        var v: Warren_V1_FileTree?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .syncBase(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .syncBase(v)
+        }
+      }()
       default: break
       }
     }
@@ -3321,6 +3449,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .note?: try {
       guard case .note(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 16)
+    }()
+    case .synced?: try {
+      guard case .synced(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+    }()
+    case .syncBase?: try {
+      guard case .syncBase(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
     }()
     case nil: break
     }

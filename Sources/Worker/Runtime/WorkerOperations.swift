@@ -133,6 +133,17 @@ package struct WorkerOperations: NodeOperations {
     try await volumes.delete(data)
   }
 
+  package func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport {
+    if sync.isExclusive { try await agent.awaitRelease(of: sync.dataID) }
+    return try await volumes.directories.syncFiles(sync, contents: contents)
+  }
+
+  package func syncBase(of data: String) async throws -> FileTree? { try volumes.directories.syncBase(of: data) }
+
+  package func setSyncBase(_ base: FileTree, of data: String) async throws {
+    try await volumes.directories.setSyncBase(base, of: data)
+  }
+
   /// Of every container, and of every task that is about to have one.
   private func imagesInUse() async throws -> Set<String> {
     try await runtime.imagesInUse().union(await agent.images)

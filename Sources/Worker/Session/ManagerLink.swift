@@ -100,7 +100,7 @@ final class ManagerLink: Sendable {
 
   private func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: Stub, _ dial: NetworkSession.Dial) async throws {
     switch start.request {
-    case .importVolume, .loadImages:
+    case .importVolume, .loadImages, .syncFiles:
       // On the session's connection, the manager's heartbeats would wait behind the archive, on a slow link for too long.
       let client = GRPCClient(transport: try dial(address))
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }

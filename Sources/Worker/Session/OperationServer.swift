@@ -103,6 +103,20 @@ struct OperationServer: Sendable {
         for try await piece in archive { try await write(piece) }
       }
       for note in notes { try await writer.write(.with { $0.note = note }) }
+    case .syncFiles(let sync):
+      try await started(writer)
+      let contents = Self.archive(try await Self.first(inputs))
+      let report = try await operations.syncFiles(try FileSync(wire: sync)) { write in
+        for try await piece in contents { try await write(piece) }
+      }
+      try await writer.write(.with { $0.synced = report.wire })
+    case .getSyncBase(let volume):
+      try await started(writer)
+      guard let base = try await operations.syncBase(of: volume.dataID) else { return }
+      try await writer.write(.with { $0.syncBase = base.wire })
+    case .setSyncBase(let sync):
+      try await started(writer)
+      try await operations.setSyncBase(try FileTree(wire: sync.tree), of: sync.dataID)
     case .checksumVolume(let volume):
       try await started(writer)
       let checksum = try await operations.checksum(ofVolume: volume.dataID)

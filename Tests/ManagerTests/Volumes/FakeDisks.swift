@@ -41,7 +41,7 @@ final class FakeDisks: Sendable {
     try await eventually("a held call") { state.withLockedValue { $0.waitingCalls > 0 } }
   }
 
-  private struct Disk: VolumeOperations {
+  private struct Disk: WithoutFileSync {
     let node: NodeID
     let disks: FakeDisks
 

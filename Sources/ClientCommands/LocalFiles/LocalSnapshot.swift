@@ -1,0 +1,52 @@
+import ClusterModel
+import Crypto
+import Foundation
+import Manifests
+
+/// This machine's files for one volume. They are read once, so that the contents match the digests.
+struct LocalSnapshot {
+  private(set) var sync = FileSync()
+  private var contents: [String: Data] = [:]
+
+  /// - Throws: when they are over the limits, or cannot be read.
+  init(_ copy: LocalCopy) throws {
+    for part in copy.parts {
+      sync.rules[part.subpath] = !part.hasContent ? .skip : part.useLocal ? .overwrite : .merge
+    }
+    for root in copy.roots {
+      let source = root.path.mount.source
+      let tree = LocalTree(source)
+      if tree.isPartial {
+        throw WarrenError(
+          .failedPrecondition,
+          "it is too large to send (\(LocalTree.limits)), or cannot be read; to replace all of the volume's data, "
+            + "use 'warren volume import \(copy.volume.name) - --replace'")
+      }
+      for item in tree.items where !(root.subpath + item.path).isEmpty {
+        let path = root.subpath.isEmpty ? String(item.path.unicodeScalars.dropFirst()) : root.subpath + item.path
+        do { try add(item, at: source + item.path, as: path) } catch {
+          throw WarrenError(.failedPrecondition, "\(source + item.path) cannot be read; check its mode", cause: error)
+        }
+      }
+    }
+    try sync.validate()
+  }
+
+  /// Sockets, pipes and devices are left out.
+  private mutating func add(_ item: LocalTree.Item, at source: String, as path: String) throws {
+    let mode = item.status.st_mode & 0o777
+    if item.isDirectory {
+      sync.files[path] = SyncedFile(.directory, mode: mode)
+    } else if item.isFile {
+      let bytes = try Data(contentsOf: URL(filePath: source))
+      let digest = Data(SHA256.hash(data: bytes)).base64EncodedString()
+      sync.files[path] = SyncedFile(.file, size: Int64(bytes.count), digest: digest, mode: mode)
+      contents[path] = bytes
+    } else if item.status.st_mode & S_IFMT == S_IFLNK {
+      sync.files[path] = SyncedFile(.link, digest: try FileManager.default.destinationOfSymbolicLink(atPath: source))
+    }
+  }
+
+  /// The bytes of these files, one after another.
+  func bytes(of paths: [String]) -> [UInt8] { paths.reduce(into: []) { $0 += contents[$1] ?? Data() } }
+}

@@ -1,0 +1,26 @@
+import ClusterModel
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+extension RemoteNode {
+  func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) async throws -> FileSyncReport {
+    let outputs = try await workers.begin(.syncFiles(sync.wire), on: node, input: Self.input(contents))
+    guard case .synced(let report)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
+    return FileSyncReport(wire: report)
+  }
+
+  func syncBase(of data: String) async throws -> FileTree? {
+    let outputs = try await workers.begin(.getSyncBase(.with { $0.dataID = data }), on: node)
+    guard case .syncBase(let base)? = try await outputs.next() else { return nil }
+    return try FileTree(wire: base)
+  }
+
+  func setSyncBase(_ base: FileTree, of data: String) async throws {
+    var sync = FileSync()
+    sync.dataID = data
+    sync.files = base
+    let outputs = try await workers.begin(.setSyncBase(sync.wire), on: node)
+    while try await outputs.next() != nil {}
+  }
+}

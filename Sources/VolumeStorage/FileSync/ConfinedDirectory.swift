@@ -1,0 +1,92 @@
+import ClusterModel
+import Foundation
+import SystemPackage
+
+/// A directory that containers write to while it is used here. No link below it is ever followed. Every call blocks.
+struct ConfinedDirectory {
+  /// Glibc's module lacks `O_PATH`.
+  private static let pathOnly: Int32 = 0o10_000_000
+
+  let root: String
+
+  /// Runs `body` with the directory that holds the path, and the path's last name.
+  /// - Parameter creates: makes missing directories, with the owner of the one above.
+  func inParent<Value>(
+    of path: String, creates: Bool = false, _ body: (Int32, String) throws -> Value
+  ) throws -> Value {
+    var names = path.pathNames
+    let last = names.removeLast()
+    var directory = try checked(open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC))
+    defer { close(directory) }
+    for name in names {
+      if creates { try Self.makeDirectory(name, in: directory, mode: 0o755) }
+      let next = try Self.openDirectory(name, in: directory)
+      close(directory)
+      directory = next
+    }
+    return try body(directory, last)
+  }
+
+  /// Nil when it is missing, or something above it is no directory.
+  func status(of path: String) throws -> stat? {
+    do { return try inParent(of: path, Self.status) } catch Errno.noSuchFileOrDirectory, Errno.notDirectory,
+      Errno.fileNameTooLong
+    { return nil }
+  }
+
+  func names(in path: String) throws -> [String] {
+    try inParent(of: path.isEmpty ? "." : path) { parent, name in
+      let directory = try Self.openDirectory(name, in: parent)
+      defer { close(directory) }
+      return try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd/\(directory)/")
+    }
+  }
+
+  func target(ofLink path: String) throws -> String {
+    try inParent(of: path) { parent, name in
+      var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
+      let count = try checked(Int32(readlinkat(parent, name, &buffer, buffer.count)))
+      return String(decoding: buffer.prefix(Int(count)), as: UTF8.self)
+    }
+  }
+
+  /// Nil when it is no longer a file. Opening a device or a pipe that has taken its place could block, or act.
+  func contents(of path: String, atMost count: Int) throws -> Data? {
+    try inParent(of: path) { parent, name in
+      let handle = try checked(openat(parent, name, Self.pathOnly | O_NOFOLLOW | O_CLOEXEC))
+      defer { close(handle) }
+      var status = stat()
+      guard fstat(handle, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+      let file = try checked(open("/proc/self/fd/\(handle)", O_RDONLY | O_NONBLOCK | O_CLOEXEC))
+      return try FileHandle(fileDescriptor: file, closeOnDealloc: true).read(upToCount: count) ?? Data()
+    }
+  }
+
+  /// Fine when there is an entry of that name.
+  /// - Parameter owner: nil for that of the parent.
+  static func makeDirectory(_ name: String, in parent: Int32, mode: UInt32, owner: stat? = nil) throws {
+    do { try checked(mkdirat(parent, name, 0o700)) } catch Errno.fileExists { return }
+    let owner = try owner ?? status(parent, ".")
+    let directory = try openDirectory(name, in: parent)
+    defer { close(directory) }
+    try checked(fchown(directory, owner.st_uid, owner.st_gid))
+    try checked(fchmod(directory, mode & 0o777))
+  }
+
+  static func status(_ parent: Int32, _ name: String) throws -> stat {
+    var status = stat()
+    try checked(fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW))
+    return status
+  }
+
+  private static func openDirectory(_ name: String, in parent: Int32) throws -> Int32 {
+    try checked(openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
+  }
+}
+
+/// - Throws: `Errno` for the result of a system call that failed.
+@discardableResult
+func checked(_ result: Int32) throws -> Int32 {
+  if result < 0 { throw Errno(rawValue: errno) }
+  return result
+}

@@ -1,0 +1,32 @@
+import ClusterModel
+
+/// Recognises the files of a database, which are corrupt when those of two versions are mixed.
+enum DatabaseFiles {
+  /// SQLite keeps these beside its file.
+  static let journalSuffixes = ["-wal", "-shm", "-journal"]
+
+  private static let suffixes = [".db", ".sqlite", ".sqlite3"]
+  /// PostgreSQL, MySQL and MariaDB, MongoDB, LMDB and Redis.
+  private static let markers: Set = [
+    "PG_VERSION", "ibdata1", "mysql.ibd", "aria_log_control", "WiredTiger", "data.mdb", "appendonly.aof.manifest",
+  ]
+
+  /// The directories that hold a database.
+  static func directories(in tree: FileTree) -> Set<String> {
+    Set(
+      tree.keys.compactMap { path in
+        guard let name = path.pathNames.last, let parent = path.treePaths.dropLast().last else { return nil }
+        // LevelDB and RocksDB.
+        let isLogStructured = name.hasPrefix("MANIFEST-") && tree["\(path.dropLast(name.count))CURRENT"] != nil
+        return markers.contains(name) || isLogStructured ? parent : nil
+      })
+  }
+
+  /// The database file, if this is the name of a journal.
+  static func owner(ofJournal path: String) -> String? {
+    guard let suffix = journalSuffixes.first(where: path.hasSuffix), path.pathNames.last != suffix else { return nil }
+    return String(path.dropLast(suffix.count))
+  }
+
+  static func isDatabaseName(_ path: String) -> Bool { suffixes.contains(where: path.hasSuffix) }
+}

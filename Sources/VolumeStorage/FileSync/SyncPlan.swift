@@ -1,0 +1,135 @@
+import ClusterModel
+
+/// Compares three trees: what was last sent (the base), what the client has, and what the volume has. Pure.
+struct SyncPlan {
+  /// Paths that are sent together or not at all: one file, a database, or a directory that is a file on the other side.
+  private struct Unit {
+    var base: FileTree = [:]
+    var local: FileTree = [:]
+    var cluster: FileTree = [:]
+    var isDatabase = false
+
+    var isPlainDirectory: Bool {
+      !isDatabase && [local, cluster].allSatisfy { $0.values.allSatisfy { $0.kind == .directory } }
+    }
+
+    /// A checkout may have a database's directory without its files.
+    var isRemoved: Bool {
+      local.isEmpty || isDatabase && !base.isEmpty && local.values.allSatisfy { $0.kind == .directory }
+    }
+
+    var changesExecutable: Bool {
+      local.contains { path, file in
+        file.kind == .file && base[path].map { $0.kind == .file && ($0.mode ^ file.mode) & 0o100 != 0 } == true
+      }
+    }
+
+    /// What has to go before the client's version can be written.
+    var obstacles: [String] {
+      cluster.filter { path, file in local[path].map { ($0.kind == .directory) != (file.kind == .directory) } ?? true }
+        .map(\.key)
+    }
+  }
+
+  private(set) var report = FileSyncReport()
+  /// The base once the plan has been carried out.
+  private(set) var base: FileTree
+  /// Children come before their directory.
+  private(set) var removals: [String] = []
+  /// The cluster's versions that must be saved first. Directories come before their children.
+  private(set) var saved: [String] = []
+
+  /// - Parameter base: nil when it is not known what was sent.
+  init(_ sync: FileSync, base known: FileTree?, cluster: FileTree) {
+    base = known ?? [:]
+    let trees = [base, sync.files, cluster].map { $0.filter { sync.rule(for: $0.key) != .skip } }
+    let units = Self.units(base: trees[0], local: trees[1], cluster: trees[2])
+    for (name, var unit) in units.sorted(by: { $0.key < $1.key }) {
+      if known == nil, !unit.isPlainDirectory {
+        unit.base = unit.local.mapValues { _ in SyncedFile(.other) }
+        base.merge(unit.base) { $1 }
+      }
+      decide(name, unit, overwrites: sync.rule(for: name) == .overwrite)
+    }
+    // The entries of removed files would otherwise grow without bound. Without one, a file is the cluster's own.
+    if base.count > 2 * FileSync.mostFiles || base.nameBytes > FileSync.mostNameBytes {
+      base = base.filter { sync.files[$0.key] != nil }
+    }
+    report.written.sort { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    saved.sort { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    removals.sort { $1.utf8.lexicographicallyPrecedes($0.utf8) }
+    report.changesAnything = base != known || !report.written.isEmpty || !removals.isEmpty
+  }
+
+  private static func units(base: FileTree, local: FileTree, cluster: FileTree) -> [String: Unit] {
+    let databases = DatabaseFiles.directories(in: local).union(DatabaseFiles.directories(in: base))
+    let clashes = local.filter { path, file in
+      cluster[path].map { ($0.kind == .directory) != (file.kind == .directory) } ?? false
+    }
+    let roots = databases.union(clashes.keys)
+    var units: [String: Unit] = [:]
+    for path in Set(base.keys).union(local.keys).union(cluster.keys) {
+      let root = path.treePaths.first(where: roots.contains)
+      let isFile = { (path: String) in [base, local, cluster].contains { $0[path]?.kind == .file } }
+      let owner = DatabaseFiles.owner(ofJournal: path).flatMap { isFile($0) && isFile(path) ? $0 : nil }
+      let name = root ?? owner ?? path
+      units[name, default: Unit()].base[path] = base[path]
+      units[name]?.local[path] = local[path]
+      units[name]?.cluster[path] = cluster[path]
+      if databases.contains(name) || owner != nil || DatabaseFiles.isDatabaseName(path) && isFile(path) {
+        units[name]?.isDatabase = true
+      }
+    }
+    return units
+  }
+
+  private mutating func decide(_ name: String, _ unit: Unit, overwrites: Bool) {
+    let name = name.isEmpty ? "." : name
+    if unit.local.hasContents(of: unit.cluster) {
+      return unit.changesExecutable && !unit.isDatabase ? write(unit) : settle(unit)
+    }
+    let isClusterChanged = !unit.cluster.hasContents(of: unit.base)
+    if unit.isRemoved, unit.cluster.isEmpty || unit.base.values.allSatisfy({ $0.kind == .other }) {
+      // It is gone on both sides, or was never sent.
+      for path in unit.base.keys { base[path] = nil }
+    } else if overwrites {
+      if isClusterChanged, !unit.isPlainDirectory, !unit.cluster.isEmpty {
+        saved += unit.cluster.keys
+        report.displaced.append(name)
+      }
+      if unit.isRemoved, !unit.isPlainDirectory { report.removed.append(name) }
+      removals += unit.obstacles
+      write(unit)
+    } else if unit.local.hasContents(of: unit.base) {
+      if !unit.isPlainDirectory { report.changedInCluster.append(name) }
+    } else if unit.isRemoved {
+      if !unit.isPlainDirectory { report.kept.append(name) }
+    } else if unit.isPlainDirectory || !isClusterChanged && unit.obstacles.isEmpty {
+      write(unit)
+    } else {
+      report.conflicts.append(name)
+    }
+  }
+
+  /// Also the unit's unchanged files, because the saved versions share their inodes.
+  private mutating func write(_ unit: Unit) {
+    report.written += unit.local.keys
+    if unit.isDatabase, !unit.cluster.isEmpty { report.replacesDatabase = true }
+    settle(unit)
+  }
+
+  private mutating func settle(_ unit: Unit) {
+    for path in unit.base.keys { base[path] = nil }
+    base.merge(unit.local) { $1 }
+  }
+}
+
+extension FileSync {
+  func rule(for path: String) -> Rule { path.treePaths.reversed().lazy.compactMap { rules[$0] }.first ?? .skip }
+}
+
+extension FileTree {
+  fileprivate func hasContents(of other: FileTree) -> Bool {
+    count == other.count && allSatisfy { path, file in other[path].map(file.hasContent) ?? false }
+  }
+}

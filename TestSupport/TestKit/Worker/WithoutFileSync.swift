@@ -1,0 +1,12 @@
+package import ClusterModel
+
+/// For a fake node whose volumes have no files to compare.
+package protocol WithoutFileSync: VolumeOperations {}
+
+extension WithoutFileSync {
+  package func syncFiles(_ sync: FileSync, contents: @escaping ArchiveSource) throws -> FileSyncReport {
+    throw WarrenError(.unimplemented, "this fake node has no files")
+  }
+  package func syncBase(of data: String) -> FileTree? { nil }
+  package func setSyncBase(_ base: FileTree, of data: String) {}
+}
