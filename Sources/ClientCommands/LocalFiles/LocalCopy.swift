@@ -12,7 +12,7 @@ struct LocalCopy {
     let hasContent: Bool
   }
 
-  let volume: Warren_V1_Volume
+  var volume: Warren_V1_Volume
   /// One for each subpath, sorted by it.
   let parts: [Part]
 

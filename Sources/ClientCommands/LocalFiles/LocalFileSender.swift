@@ -25,7 +25,10 @@ struct LocalFileSender {
 
   func send(_ plan: ApplyPlan) async throws {
     for seed in plan.seeds { try await fill(plan.preview.volumes.first { $0.name == seed.volume } ?? .init(), seed) }
-    let copies = LocalCopy.all(in: plan)
+    var copies = LocalCopy.all(in: plan)
+    for (index, copy) in copies.enumerated() where try await replacesDirectory(copy) {
+      copies[index].volume.name += "-copy"
+    }
     // One that is too large fails the deploy before anything is sent.
     let seeds = try copies.map { $0.volume.hasData_p ? nil : try $0.firstCopy() }
     for (copy, seed) in zip(copies, seeds) {
@@ -38,6 +41,13 @@ struct LocalFileSender {
         Terminal.notes(try await update(copy, isDryRun: false))
       }
     }
+  }
+
+  /// With `--use-local` a copy takes the place of a directory on a node, whose record has the name until the commit.
+  private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
+    guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
+    let records = try await client.allVolumes(paths: true, options.callOptions).volumes
+    return records.contains { $0.name == copy.volume.name && !$0.path.isEmpty }
   }
 
   /// Sends what has changed. The deploy goes on with a warning when that is not possible.

@@ -40,7 +40,7 @@ struct RelativePaths {
 
   static let constraint = "node.id=="
   /// On the record of a copy that holds one file, since a later checkout may lack it.
-  static let fileLabel = "warren.path.file"
+  static let fileLabel = "io.warren.path.file"
 
   let plan: DataPlan
   private(set) var resolved: [ResolvedPath] = []
@@ -78,6 +78,9 @@ struct RelativePaths {
     }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
       try retire(record, in: &transaction)
+      // The client has sent its files under another name, because the directory's record still had this one.
+      let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
+      if let copy { return (copy, "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
     if let node = plan.survey.successor(of: record, in: transaction.view, where: { _ in record.isPath }) {

@@ -56,6 +56,20 @@ check "--use-local wins" prints 'cat /code/notes; ls /code' "three main notes"
 check "the cluster's version comes back from the trash" api volume undelete "$id"
 check "with its content" equal "$(api volume export "$volume-replaced" - | tar -xO ./notes)" cluster
 
+mkdir -p "$MACHINE"/{node,laptop}/data
+for place in node laptop; do
+  echo $place >"$MACHINE/$place/data/from"
+  echo 'services: {web: {image: "web:demo", stop_grace_period: 0s, volumes: ["./data:/data"]}}' >"$MACHINE/$place/compose.yaml"
+done
+api context export "$MACHINE/admin" >/dev/null
+on h2 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" context import admin "$MACHINE/admin" >/dev/null
+check "a stack is deployed on a node" on h2 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" stack deploy \
+  -c "$MACHINE/node/compose.yaml" site --context admin
+check "then from elsewhere with --use-local" api stack deploy -c "$MACHINE/laptop/compose.yaml" site --use-local data
+check "which mounts a copy, and leaves the node's directory" \
+  equal "$(api service exec site_web -- cat /data/from </dev/null) $(cat "$MACHINE/node/data/from")" "laptop node"
+check "the copy stays" says 'Service unchanged' api stack deploy -c "$MACHINE/laptop/compose.yaml" site
+
 head -c 17M /dev/zero >"$project/src/large"
 check "a tree that is too large is a warning" says "were not sent to volume $volume; it is too large" deploy
 rm "$project/src/large"
