@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// The files `ID.path`, one for each path that the node has mounted. All calls block.
+/// The files `ID.path`, a `StoredRecord` for each path that the node has mounted. All calls block.
 struct PathNotes: Sendable {
   private static let suffix = ".path"
   /// Several tasks may mount one path at once.
@@ -10,7 +10,9 @@ struct PathNotes: Sendable {
 
   let directories: VolumeDirectories
 
-  func file(_ id: String) throws(WarrenError) -> String { try directories.path(id) + Self.suffix }
+  func file(_ id: String) throws(WarrenError) -> String {
+    directories.notesRoot + (try directories.path(id)).dropFirst(directories.root.count) + Self.suffix
+  }
 
   /// Also when the note is damaged.
   func contains(_ id: String) -> Bool { (try? file(id)).map { access($0, F_OK) == 0 } ?? false }
@@ -18,7 +20,7 @@ struct PathNotes: Sendable {
 
   /// By the id of their data.
   func all() -> [String: StoredRecord] {
-    let names = VolumeDirectories.names(in: directories.root).filter { $0.hasSuffix(Self.suffix) }
+    let names = VolumeDirectories.names(in: directories.notesRoot).filter { $0.hasSuffix(Self.suffix) }
     return names.map { String($0.dropLast(Self.suffix.count)) }.reduce(into: [:]) { $0[$1] = read($1) }
   }
 
@@ -28,7 +30,7 @@ struct PathNotes: Sendable {
       let new = change(old)
       guard new != old else { return }
       try FileManager.default.createDirectory(
-        atPath: directories.root, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        atPath: directories.notesRoot, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
       try new.write(to: file(id))
     }
   }

@@ -11,16 +11,20 @@ import Foundation
 ///     ID.trash/       `ID/` in the trash, where the file `age` counts its seconds there
 ///     ID.deleted/     being deleted
 ///     ID.filling      its copy of an image's files is not complete
-///     ID.path         a `StoredRecord` of a path that the node has mounted
 ///
 /// `ID/` appears and disappears by one rename. 0.2.0 ignores the names that it does not know.
 package struct VolumeDirectories: Sendable {
   let root: String
+  /// Of `PathNotes`.
+  let notesRoot: String
   /// Left by a crash. Listed once, before anything new is begun.
   private let leftovers: [String]
 
-  package init(root: String) {
+  /// - Parameter notesRoot: nil for `root`. A node keeps the notes apart, because they have to tell it that a data disk
+  ///   is missing, and `root` may be on that disk.
+  package init(root: String, notesRoot: String? = nil) {
     self.root = root
+    self.notesRoot = notesRoot ?? root
     leftovers = Self.names(in: root).filter { $0.hasSuffix(".partial") || $0.hasSuffix(".deleted") }
   }
 

@@ -15,6 +15,7 @@ import Glibc
 ///     worker.lock     held by the daemon of a node that is only a worker
 ///     tasks/, logs/   files of containers
 ///     volumes/        their data; it stays when the node leaves
+///     paths/          notes of the host paths that tasks have mounted
 ///     containerd/     a containerd of our own, when the system has none
 struct DataDirectory: Sendable {
   static let defaultPath = "/var/lib/warren"
@@ -30,7 +31,7 @@ struct DataDirectory: Sendable {
   /// What a start that got no further than making the log may have left here, and what a file system has of its own.
   private static let harmless = [
     "settings.json", "managers.json", "superseded", "drained", "departed", "raft", "security", "worker.sqlite", "worker.lock", "containerd",
-    "network", "logs", "tasks", "volumes", "lost+found",
+    "network", "logs", "tasks", "volumes", "paths", "lost+found",
   ]
 
   /// What is in it, sorted.

@@ -73,7 +73,8 @@ struct WorkerNode: Service {
       configuration: place, client: client, containers: containers,
       images: images, network: network, logger: logger)
     let volumes = VolumeReconciler(
-      directory: "\(data)/volumes", runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
+      directory: "\(data)/volumes", notesDirectory: "\(data)/paths",
+      runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
       checkBinds: { [containers] in try await containers.checkMounts($0) })
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),

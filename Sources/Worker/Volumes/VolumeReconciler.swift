@@ -26,13 +26,14 @@ package struct VolumeReconciler: NodeReconciler {
 
   /// - Parameters:
   ///   - directory: where the volumes' data is kept.
+  ///   - notesDirectory: where the paths that were mounted are noted; nil for `directory`.
   ///   - runDirectory: for mount points. No other node may use it.
   ///   - mountTimeout: nil for the default.
   package init(
-    directory: String, runDirectory: String, mountTimeout: Duration? = nil,
+    directory: String, notesDirectory: String? = nil, runDirectory: String, mountTimeout: Duration? = nil,
     logger: Logger = Logger(label: "volumes"), checkBinds: @escaping CheckBinds
   ) {
-    let directories = VolumeDirectories(root: directory)
+    let directories = VolumeDirectories(root: directory, notesRoot: notesDirectory)
     mounter = VolumeMounter(directories: directories, runDirectory: runDirectory, timeout: mountTimeout)
     paths = PathGuard(directories: directories, timeout: mountTimeout)
     self.checkBinds = checkBinds
