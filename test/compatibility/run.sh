@@ -21,8 +21,8 @@ still_offers() {
 # matches NAME COMMAND...: its JSON output contains everything in expected/NAME.json.
 matches() {
   local filter=.
-  # A service is stored once more, when it gets its virtual IP.
-  [[ $1 != services && $1 != revisions ]] || filter='del(.[].meta | .version, .updatedAt)'
+  # A service is stored once more when it gets its virtual IP, and a task or a volume when its data gets its records.
+  [[ ! $1 =~ ^(services|revisions|tasks|volumes)$ ]] || filter='del(.[].meta | .version, .updatedAt)'
   [ "$1" != manager ] || filter='del(.description.featureLevel)'
   "${@:2}" | "$COMPATIBILITY/contains.py" <(jq "$filter" "$release/expected/$1.json")
 }
@@ -158,6 +158,9 @@ check_reconnected_worker() {
 check_redeploys() {
   local before
   before=$(task_states)
+  check "pins and paths have their records" holds 'map(select(.path) | [.path, .nodeId, .hasData, .services]) | sort ==
+    [["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]]' warren_on h1 volume list
+  check "so has the copy of a relative path" holds '.origin.path == "./pages"' warren_on h1 volume inspect notes_pages-15718756
   check "a stack from the worker is unchanged when deployed there" is_unchanged shop h2 /srv/shop --context shop
   check "and when deployed from elsewhere" is_unchanged shop h1 "$MACHINE/checkout/shop" --prune
   check "a stack from elsewhere is unchanged when deployed there" is_unchanged notes h1 "$MACHINE/checkout/notes"
@@ -171,9 +174,13 @@ check_stack_deletion() {
   local noun
   check "a new task gets a stored secret and config" delivers_stored_values
   check "a stack is deleted" warren_on h1 stack delete shop --volumes
-  for noun in stack network volume secret config; do
+  for noun in stack network secret config; do
     check "only its own are gone from the list of ${noun}s" has_all_but shop "$noun"
   done
+  check "only its own volumes are gone, and the records of paths stay" \
+    holds 'map(.path // .name) | sort == ["/srv/ledger", "/srv/shop/uploads", "archive", "media", "notes_pages-15718756"]' \
+    warren_on h1 volume list
+  check "its volume of 0.2.0 comes back from the trash" warren_on h1 volume undelete shop_data
   check "its path on the worker is kept" grep -x uploaded "$(srv_directory h2)/shop/uploads/second"
 }
 

@@ -94,7 +94,7 @@ struct ApplyPlan {
     return preview.warnings.filter { !texts.contains($0) }
   }
 
-  /// Where data will live, for managers that have no findings about it.
+  /// Where data will live.
   var dataLines: [String] {
     let volumes = preview.volumes.map { volume in
       let options = VolumeOptions(volume.options)

@@ -30,7 +30,7 @@ struct Deployment {
         let target = try await DeployTarget(declared, nodes: nodes, prunes: prunes, client, options.callOptions)
         do {
           let plan = try await makePlan(target, images: images, useLocal: useLocal, isQuiet: attempt > 1, client)
-          if deploying.dryRun { return try await show(plan, target, client) }
+          if deploying.dryRun { return try await show(plan, client) }
           return try await apply(plan, client)
         } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
       }
@@ -89,7 +89,7 @@ struct Deployment {
     return plan
   }
 
-  private func show(_ plan: ApplyPlan, _ target: DeployTarget, _ client: WarrenClient) async throws {
+  private func show(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
     let data = plan.findings.filter(\.isAboutData)
     if isText {
       for change in plan.changes {
@@ -100,7 +100,7 @@ struct Deployment {
         Terminal.write(SafeText.lines(try change.description(tasks: tasks)))
       }
       let pruned = plan.findings.filter { $0.kind == .pruned }.map(\.text)
-      let dataLines = target.keepsDataRecords ? data.filter { $0.severity != .warning }.map(\.text) : plan.dataLines
+      let dataLines = plan.dataLines + data.filter { $0.severity != .warning }.map(\.text)
       for line in plan.preview.changes + pruned + dataLines + plan.socketLines {
         Terminal.line(TextTable.singleLine(line))
       }

@@ -69,7 +69,17 @@ struct DataReport {
       if isShown { findings.append(finding) }
     }
     let isAnyNew = findings.contains { $0.kind == .dataNew }
-    return findings + leftBehind(isAnyNew: isAnyNew) + sharing()
+    return findings + leftBehind(isAnyNew: isAnyNew) + renewals() + sharing()
+  }
+
+  private func renewals() -> [Finding] {
+    before.compactMap { data in
+      guard let record = view.volume(data.record.id), record.disposal == .trash else { return nil }
+      return record.finding(
+        .dataLeftBehind,
+        "\(data.mountText) starts afresh; \(record.placeText) goes to the trash when its task has stopped; "
+          + "to get it back within 7 days: warren volume undelete \(record.name) --replace")
+    }
   }
 
   private func state(of data: MountedData) -> Finding {

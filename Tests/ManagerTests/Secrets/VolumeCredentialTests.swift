@@ -15,7 +15,7 @@ import WarrenProto
   private static func deploy(_ options: VolumeOptions, _ fixture: inout StackFixture) throws -> [String] {
     var request = fixture.request(StackFixture.database())
     request.volumes[0].options = options.values
-    let findings = try fixture.commit(request).findings
+    let findings = try fixture.commit(request).findings.filter { !$0.isAboutData }
     try fixture.settle()
     return findings.summary
   }

@@ -26,7 +26,8 @@ import Testing
 
     let location = view.volume(named: "data")?.location
     let second = try fixture.delete(withVolumes: true)
-    #expect(second.garbage.count == 1 && second.garbage.first == location)
+    #expect(second.garbage.map(\.dataID) == [location?.dataID])
+    #expect(second.garbage.first?.trashed?.name == "data")
     #expect(view.volumes.isEmpty && view.stacks.isEmpty)
     #expect(#expect(throws: WarrenError.self) { try fixture.delete() }?.code == .notFound)
   }
@@ -58,7 +59,7 @@ import Testing
     file.networks = []
     file.volumes = []
     file.secrets = [:]
-    #expect(try fixture.deploy(file, prunes: true).findings.map(\.kind) == [.disowned, .disowned, .disowned])
+    #expect(try fixture.deploy(file, prunes: true).findings.map(\.kind) == [.dataKept, .disowned, .disowned, .disowned])
     #expect(try fixture.stack().borrowed == file.externals)
     try fixture.delete(withVolumes: true)
     #expect(view.services.isEmpty && view.networks.count == 1 && view.secrets.count == 1 && view.volumes.count == 1)
@@ -97,7 +98,8 @@ import Testing
     let outcome = try fixture.deploy(web, prunes: true)
     #expect(
       outcome.findings.summary == [
-        "deleted service db", "kept volume data", "pruned network back", "pruned secret key",
+        "dataLeftBehind volume data", "deleted service db", "kept volume data", "pruned network back",
+        "pruned secret key",
       ])
     #expect(outcome.operation.flatMap(view.operation)?.state == .succeeded)
     #expect(try fixture.stack().members.map(\.description) == ["service web", "volume data"])

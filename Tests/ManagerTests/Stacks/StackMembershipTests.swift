@@ -15,7 +15,10 @@ import Testing
     file.services[0].task.networks.append(NetworkAttachment(name: "proxy"))
     file.externals = [ObjectName(.network, "proxy")]
     let outcome = try fixture.deploy(file)
-    #expect(outcome.findings.summary == ["created network back", "created secret key", "created volume data"])
+    #expect(
+      outcome.findings.summary == [
+        "created network back", "created secret key", "created volume data", "dataNew volume data",
+      ])
     #expect(
       try fixture.stack().members.map(\.description) == ["service db", "secret key", "volume data", "network back"])
     #expect(try fixture.stack().borrowed == file.externals)
@@ -62,7 +65,10 @@ import Testing
     let deploy = try Deploy(fixture.request(file)) { .random() }
     var transaction = StoreTransaction(base: fixture.view)
     let outcome = try deploy.apply(to: &transaction, .init(sealer: fixture.sealer, now: .epoch, isDryRun: true))
-    #expect(outcome.findings.summary == ["missingExternal volume missing", "orphaned service db"])
+    #expect(
+      outcome.findings.summary == [
+        "dataLeftBehind volume data", "missingExternal volume missing", "orphaned service db",
+      ])
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: .epoch).findings
     #expect(placement.summary == ["unplaceable service web"] && placement.first?.position == "compose.yaml:1:1")
     #expect(#expect(throws: WarrenError.self) { try fixture.deploy(file) }?.code == .notFound)
@@ -73,7 +79,7 @@ import Testing
     let reader = StackFixture.service("reader", StackFixture.uses(secret: "key"))
     try fixture.deploy(.init(name: "other", services: [reader], externals: [ObjectName(ObjectName.Kind.secret, "key")]))
     let outcome = try fixture.deploy(StackFixture.database(secret: "two"))
-    #expect(outcome.findings.summary == ["updated secret key", "updated service reader"])
+    #expect(outcome.findings.summary == ["dataKept volume data", "updated secret key", "updated service reader"])
     #expect(try fixture.secret(of: "reader") == "two")
     try fixture.rollBack()
     #expect(try fixture.secret(of: "reader") == "one")

@@ -116,6 +116,9 @@ check "the service now takes long to stop" deploy 6s
 check "the client and the leader are killed" kill_client_and_leader stack delete shop --volumes
 check "a deploy is refused meanwhile" eventually 10 refuses 1 'is being deleted' deploy
 check "the deletion finishes" eventually 60 newest_is state OPERATION_STATE_SUCCEEDED
-check "nothing is left" equal "$(names service list)$(names secret list)$(names volume list)$(directories h5)" ""
+check "nothing is left" equal "$(names service list)$(names secret list)$(names volume list)" ""
+check "the data is in the trash" equal "$(names volume list --deleted)" shop_data
+check "which is emptied on request" api volume delete shop_data --now
+check "and frees the disk" equal "$(directories h5)" ""
 check "but the external network" equal "$(names network list)" "default proxy"
 check "the stack is not found" refuses 3 'there is no stack shop' api stack inspect shop

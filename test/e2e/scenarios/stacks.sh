@@ -130,7 +130,10 @@ check "and nothing else" equal "$(names service list)$(names network list)" defa
 check "a new deploy" deploy
 check "finds its data" prints blog_db 'cat /new/file' kept
 check "--volumes deletes them" api stack delete blog --volumes
-check "all" equal "$(names volume list)" ""
+kept_paths() { api volume list -o json | jq -r '[.[].origin.path // "other"] | sort | join(" ")'; }
+check "but not the copies of relative paths" equal "$(kept_paths)" "./app.conf ./local ./new ./uploads"
+# shellcheck disable=SC2046 # One id to an argument.
+check "which are deleted by name" api volume delete $(api volume list -q)
 check "a stack that is gone is not found" refuses 3 'there is no stack blog' api stack ps blog
 
 echo "  -- habits from Docker"
