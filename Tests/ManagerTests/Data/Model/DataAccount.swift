@@ -1,0 +1,106 @@
+import ClusterModel
+
+/// The identity of data, by what the operator has written. See the table in docs/design/data.md.
+struct DataName: Hashable, CustomStringConvertible {
+  enum Kind { case volume, anonymous, path, relative }
+
+  let kind: Kind
+  /// Who shares it: a stack, a slot, a node, or everyone if it is empty.
+  let scope: String
+  let text: String
+
+  static func volume(_ name: String) -> Self { Self(kind: .volume, scope: "", text: name) }
+
+  var description: String { "\(kind) \(text)" + (scope.isEmpty ? "" : " of \(scope)") }
+  var isPath: Bool { kind == .path || kind == .relative }
+
+  func overlaps(_ other: Self) -> Bool {
+    kind == other.kind && scope == other.scope && (isPath ? text.overlaps(path: other.text) : text == other.text)
+  }
+}
+
+/// One mount of one slot.
+struct DataUse {
+  let name: DataName
+  let target: String
+  var isWritten = true
+  /// It does not hold its slot on a node.
+  var mayStayBehind = false
+}
+
+/// What the judge knows. It is derived from commands and disks, and never from the managers' records.
+struct DataAccount {
+  struct Entry {
+    var marker: Marker
+    /// A task has mounted it under this name, so its node knows that it is the newest.
+    var isConfirmed = true
+    /// It is newer than a restored backup, and has not been mounted since.
+    var isUnknownToStore = false
+    /// Its machine was cut off or removed, or it was moved, since it was last mounted.
+    var wasOutOfReach = false
+  }
+
+  enum Permit: Comparable { case trash, delete }
+
+  /// The data that each name has.
+  var entries: [DataName: Entry] = [:]
+  /// What the operator has asked to be deleted.
+  var permits: [Marker: Permit] = [:]
+  /// By stack: its relative paths are other data after each `--use-local`.
+  var generations: [String: Int] = [:]
+  /// By stack: the volumes that it has declared, and has not called external since.
+  var ownVolumes: [String: Set<String>] = [:]
+
+  /// Paths of a stack that its services have on different nodes, because the operator has asked for that.
+  var splitPaths: Set<DataName> = []
+
+  /// - Parameter node: where a global service's task is.
+  func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
+    let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
+    let spreads = !task.placement.spread.isEmpty || task.namedVolumes.contains { $0.source.contains("{") }
+    var uses = task.container.mounts.filter { !$0.isAnonymousVolume }.map { mount in
+      if let words = task.variable(mount.target.dropFirst())?.split(separator: " ").map(String.init) {
+        let name = DataName(kind: .relative, scope: words[0], text: words[1])
+        return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly)
+      }
+      if mount.kind == .volume {
+        let text = mount.source.replacing("{{.Task.Slot}}", with: "\(slot)")
+        let name = DataName(kind: .volume, scope: slot > 0 ? "" : node?.rawValue ?? "", text: text)
+        return DataUse(name: name, target: mount.target)
+      }
+      var name = DataName(kind: .path, scope: own, text: mount.source)
+      // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.
+      let isShared = slot == 1 || slot > 1 && (mount.readOnly || !spreads && entries[name] == nil)
+      let ofStack = task.variable("stack").map { DataName(kind: .path, scope: $0, text: mount.source) }
+      if let ofStack, isShared, !splitPaths.contains(where: ofStack.overlaps) { name = ofStack }
+      return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly, mayStayBehind: !mount.createsSource)
+    }
+    let anonymous = task.container.mounts.filter(\.isAnonymousVolume).map(\.target) + task.imageVolumes
+    for target in anonymous {
+      uses.append(
+        DataUse(name: DataName(kind: .anonymous, scope: own, text: target), target: target, mayStayBehind: true))
+    }
+    return uses
+  }
+}
+
+/// A broken rule.
+struct DataViolation: Error, CustomStringConvertible {
+  enum Rule: String {
+    case sameData = "same name, same data"
+    case said = "what is left behind is said"
+    case nothingGone = "nothing is gone at once"
+    case oneWriter = "one writer"
+    case progress = "a task whose data is within reach starts"
+  }
+
+  let rule: Rule
+  let text: String
+
+  init(_ rule: Rule, _ text: String) {
+    self.rule = rule
+    self.text = text
+  }
+
+  var description: String { "\(rule.rawValue): \(text)" }
+}

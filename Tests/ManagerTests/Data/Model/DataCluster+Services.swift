@@ -1,0 +1,211 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import Manager
+
+/// The commands on services and stacks. Each does what its handler in `ManagerAPI` does, and lets no time pass.
+extension DataCluster {
+  /// `stack deploy`; for a file without a stack, `service create` or `service update`.
+  /// - Parameter usesLocal: gives `--use-local` for every relative path.
+  @discardableResult
+  func deploy(
+    _ file: DataFile, from client: DataClient = .laptop, prunes: Bool = false, usesLocal: Bool = false
+  ) throws -> [Finding] {
+    let local = client.machine.map(machine)
+    let renews = usesLocal && local != nil
+    let scope = judge.scope(ofRelativePathsIn: file, isRenewed: renews)
+    let specs = file.services.map { file.spec(of: $0, from: client) { _ in scope } }
+    guard let stack = file.stack else { return try createOrUpdate(specs[0], on: local?.id) }
+    var request = file.request(prunes: prunes)
+    request.localNodeID = local?.id.rawValue ?? ""
+    for spec in specs {
+      var change = Warren_V1_ServiceChange()
+      change.version = view.service(named: spec.name)?.meta.version ?? 0
+      change.spec = spec.wire
+      if view.supports(.dataRecords) {
+        change.relativeMounts = relativeMounts(of: spec, on: local, usesLocal: renews)
+      } else {
+        change.spec = resolvedByOldClient(spec, on: local, &request).wire
+      }
+      request.changes.append(change)
+    }
+    if !view.supports(.dataRecords) { request.stack = "" }
+    let deploy = try Deploy(request, newID: newID)
+    return try change(specs.map(\.name), isDeploy: true, givesUp: renews) {
+      let findings = try commit(deploy)
+      judge.noteDeploy(of: file, stack: stack, scope: scope, findings)
+      return findings
+    }
+  }
+
+  @discardableResult
+  func rollBack(stack: String) throws -> [Finding] {
+    let deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
+    return try change(deploy.services.map(\.spec.name)) { try commit(deploy) }
+  }
+
+  @discardableResult
+  func rollBack(service name: String) throws -> [Finding] {
+    var service = try find(name)
+    let plan = DataPlan(survey: ask(view.pathsToSurvey(forRollbackOf: service)), now: now)
+    return try change([name]) {
+      try update { transaction in
+        try service.requireChangeable()
+        try service.rollBack(to: nil, at: now)
+        try transaction.put(service)
+        return try plan.apply(to: [service.id], in: &transaction)
+      }
+    }
+  }
+
+  @discardableResult
+  func scale(_ name: String, to replicas: Int) throws -> [Finding] {
+    try update(name, .with { $0.replicas = UInt32(replicas) })
+  }
+
+  /// `service update --force`.
+  @discardableResult
+  func restart(_ name: String) throws -> [Finding] {
+    var request = Warren_V1_UpdateServiceRequest()
+    request.spec = try find(name).spec.wire
+    request.force = true
+    return try update(name, request)
+  }
+
+  /// `service update --renew-anonymous-volumes`.
+  func renew(_ name: String, now isFinal: Bool = false) throws {
+    var request = Warren_V1_UpdateServiceRequest()
+    request.spec = try find(name).spec.wire
+    request.renewAnonymousVolumes = true
+    request.now = isFinal
+    try find(name).requireChangeable()
+    let account = judge.account
+    judge.noteRenewal(of: name, isFinal: isFinal)
+    do { try update(name, request) } catch {
+      judge.account = account
+      throw error
+    }
+  }
+
+  func delete(service name: String) throws {
+    var service = try find(name)
+    service.deleting = true
+    try update { try $0.put(service) }
+    try dropClaims(of: [name])
+  }
+
+  @discardableResult
+  func delete(stack: String, withVolumes: Bool = false, now isFinal: Bool = false) throws -> OperationID {
+    let id = try update { try $0.startDeletion(ofStack: stack, withVolumes: withVolumes, skipsTrash: isFinal) }
+    if withVolumes { judge.noteDeletionOfVolumes(ofStack: stack, isFinal: isFinal) }
+    try dropClaims(of: view.services(ofStack: stack).map(\.spec.name))
+    for var volume in view.volumes where bug == .deletesCopies && withVolumes && !volume.isPath {
+      volume.origin = nil
+      try update { try $0.put(volume) }
+    }
+    return id
+  }
+
+  func find(_ name: String) throws -> ClusterService {
+    if let service = view.service(named: name) { return service }
+    throw WarrenError(.notFound, "there is no service \(name)")
+  }
+
+  /// The survey of a command.
+  func ask(_ paths: Set<String>?) -> DataSurvey { survey(bug == .emptySurvey ? nil : paths) }
+
+  /// Runs a command that changes these services, and shows the judge what it has said.
+  func change(_ names: [String], isDeploy: Bool = false, givesUp: Bool = false, _ body: () throws -> [Finding]) throws
+    -> [Finding]
+  {
+    let before = view
+    let hidden: Finding.Kind? = bug == .hidesLeftBehind ? .dataLeftBehind : bug == .hidesSharing ? .dataShared : nil
+    let findings = try body().filter { $0.kind != hidden }
+    trace += findings.filter(\.isAboutData).map { "    \($0.kind): \($0.text)" }
+    try judge.checkChange(
+      .init(services: names, before: before, after: view, findings: findings, isDeploy: isDeploy, givesUp: givesUp))
+    return findings
+  }
+
+  private func commit(_ deploy: Deploy) throws -> [Finding] {
+    let context = Deploy.Context(sealer: sealer, now: now, survey: ask(deploy.pathsToSurvey(in: view)))
+    return try update { try deploy.apply(to: &$0, context) }.findings
+  }
+
+  private func createOrUpdate(_ spec: ServiceSpec, on node: NodeID?) throws -> [Finding] {
+    guard view.service(named: spec.name) == nil else {
+      return try update(spec.name, .with { $0.spec = spec.wire }, on: node)
+    }
+    let plan = DataPlan(survey: ask(view.pathsToSurvey(for: [spec])), localNode: node, now: now)
+    let id: ServiceID = newID()
+    return try change([spec.name]) {
+      try update { transaction in
+        _ = try transaction.createService(id: id, spec: spec)
+        return try plan.apply(to: [id], in: &transaction)
+      }
+    }
+  }
+
+  @discardableResult
+  func update(_ name: String, _ request: Warren_V1_UpdateServiceRequest, on node: NodeID? = nil) throws -> [Finding] {
+    let old = try find(name)
+    let asked = try ServiceUpdate(request)
+    let plan = DataPlan(survey: ask(asked.pathsToSurvey(for: old, in: view)), localNode: node, now: now)
+    return try change([name]) {
+      try update { transaction in
+        let new = try asked.apply(to: old, in: &transaction, now: now)
+        try transaction.put(new)
+        return try plan.apply(to: old.id, releasingPins: false, in: &transaction)
+      }
+    }
+  }
+
+  private func relativeMounts(of spec: ServiceSpec, on machine: ModelMachine?, usesLocal: Bool)
+    -> [Warren_V1_RelativeMount]
+  {
+    spec.task.container.mounts.compactMap { mount in
+      guard let origin = origin(of: mount, in: spec) else { return nil }
+      var wire = Warren_V1_RelativeMount()
+      wire.target = mount.target
+      wire.origin = origin.wire
+      wire.hasContent_p = machine?.disk.state(of: mount.source) == .hasContent
+      wire.useLocal = usesLocal
+      return wire
+    }
+  }
+
+  /// On a node a relative path becomes an absolute one and a constraint; on a laptop, a volume.
+  private func resolvedByOldClient(
+    _ spec: ServiceSpec, on machine: ModelMachine?, _ request: inout Warren_V1_ApplyServicesRequest
+  ) -> ServiceSpec {
+    var spec = spec
+    for (index, mount) in spec.task.container.mounts.enumerated() {
+      guard let origin = origin(of: mount, in: spec) else { continue }
+      if let machine {
+        let constraint = "node.id==\(machine.id)"
+        if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
+        continue
+      }
+      var volume = ClusterVolume(id: "", name: origin.name)
+      volume.labels = spec.labels
+      request.volumes.append(volume.wire)
+      var copy = Mount(kind: .volume, source: volume.name, target: mount.target, readOnly: mount.readOnly)
+      copy.noCopy = true
+      spec.task.container.mounts[index] = copy
+    }
+    return spec
+  }
+
+  private func origin(of mount: Mount, in spec: ServiceSpec) -> ClusterVolume.Origin? {
+    let path = spec.task.variable(mount.target.dropFirst())?.split(separator: " ").last
+    return path.map { ClusterVolume.Origin(project: spec.stack ?? "", path: String($0)) }
+  }
+
+  private func dropClaims(of names: [String]) throws {
+    for record in view.volumes where bug == .dropsClaims && record.isPath {
+      if names.contains(where: { record.hasUser($0) }) { try update { try $0.remove(record) } }
+    }
+  }
+}

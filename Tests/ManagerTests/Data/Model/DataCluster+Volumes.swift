@@ -1,0 +1,150 @@
+import ClusterModel
+
+@testable import ClusterStore
+@testable import Manager
+
+/// The commands on volumes. Each does what its handler in `ManagerAPI` does.
+extension DataCluster {
+  /// In an order that does not depend on ids.
+  var records: [ClusterVolume] { view.volumes.sorted { ($0.name, $0.nodeID ?? "") < ($1.name, $1.nodeID ?? "") } }
+
+  /// What `volume list --deleted` shows.
+  var trash: [DataSurvey.Found] { found { copy, _ in copy.deletedAt != nil } }
+
+  /// What `volume list` shows as unknown.
+  var unknownVolumes: [DataSurvey.Found] { found { $0.deletedAt == nil && !view.knows(data: $0.dataID, on: $1) } }
+
+  func delete(volume: ClusterVolume, now isFinal: Bool = false) throws {
+    try removeRecord(volume)
+    guard let location = volume.location(toTrash: !isFinal, now: now) else { return }
+    if !volume.isPath, volume.options.isEmpty { judge.noteDeletion(of: location, isFinal: isFinal) }
+    judge.noteGivenUp(volume.name, at: volume.hostPath, on: location.node)
+    dispose(of: location)
+  }
+
+  /// - Returns: the names of those that it has deleted.
+  @discardableResult
+  func prune(all: Bool) throws -> [String] {
+    let keepers = bug == .prunesByUsers ? view.volumeUsers() : view.volumeKeepers()
+    let unused = records.filter { keepers[$0.id] == nil && !$0.isPath && $0.origin == nil && (all || $0.owner != nil) }
+    judge.notePrune(all: all, view)
+    var deleted: [String] = []
+    for volume in unused where (try? removeRecord(volume)) != nil {
+      if let location = volume.location(toTrash: true, now: now) { dispose(of: location) }
+      if !volume.options.isEmpty { judge.noteGivenUp(volume.name, at: nil, on: nil) }
+      deleted.append(volume.name)
+    }
+    try judge.checkDisks()
+    return deleted
+  }
+
+  func undelete(_ found: DataSurvey.Found, replaces: Bool = false) throws {
+    let outcome = try update { try $0.undelete(found.copy, on: found.node, as: nil, replaces: replaces, now: now) }
+    reach(found.node)?.disk.update(found.copy.dataID) { $0.deletedAt = nil }
+    for location in outcome.replaced.compactMap({ $0.location(toTrash: true, now: now) }) {
+      if replaces { judge.noteDeletion(of: location, isFinal: false) }
+      dispose(of: location)
+    }
+    judge.noteReturn(of: found.copy, on: found.node)
+  }
+
+  func adopt(_ found: DataSurvey.Found) throws {
+    try update { _ = try $0.adopt(found.copy, on: found.node, as: found.copy.name, now: now) }
+    judge.noteReturn(of: found.copy, on: found.node)
+  }
+
+  @discardableResult
+  func release(_ volume: ClusterVolume) throws -> [Finding] {
+    guard let node = volume.nodeID else { throw WarrenError(.failedPrecondition, "it is on no node") }
+    let plan = DataPlan(survey: ask(volume.isPath ? [volume.path] : nil), now: now)
+    return try change(volume.isPath ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
+      let before = view
+      let findings = try update { try volume.isPath ? plan.release(volume, in: &$0) : $0.release(volume, now: now) }
+      let directory = volume.hostPath ?? ModelDisk.directory(of: volume.dataID)
+      if volume.options.isEmpty { try judge.checkRelease(of: directory, on: node, before, findings) }
+      judge.noteGivenUp(volume.name, at: directory, on: node)
+      return findings
+    }
+  }
+
+  /// Time passes until its users have stopped.
+  func move(_ volume: ClusterVolume, to number: Int) throws {
+    let plan = try VolumeMovePlan(moving: volume, to: view.node(machine(number).id), in: view)
+    guard let source = reach(volume.nodeID), let target = reach(plan.target) else { throw Self.unreachable }
+    let survey = survey([])
+    if let volume = plan.volumes.first(where: { $0.hasData && survey.lacks($0) }) {
+      throw WarrenError(.failedPrecondition, "the data of \(volume.name) is not on its node")
+    }
+    judge.noteOutage(of: source)
+    for volume in try lock(plan.volumes) {
+      let hasData = source.disk.copy(volume.dataID) != nil
+      if hasData, let new = volume.transfer?.dataID {
+        store(volume, as: new, on: target)
+        let old = ModelDisk.directory(of: volume.dataID)
+        for (directory, marker) in source.disk.markers where directory.isWithin(old) {
+          target.disk.make(ModelDisk.directory(of: new) + directory.dropFirst(old.count), marker: marker)
+        }
+      }
+      try update { try $0.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now) }
+      if let location = volume.location { dispose(of: location) }
+    }
+  }
+
+  /// The archive holds a new marker. Time passes until the volume's users have stopped.
+  func importVolume(_ name: String, on number: Int, replaces: Bool = false, now isFinal: Bool = false) throws {
+    let existing = view.volume(named: name)
+    var volume = existing ?? ClusterVolume(id: newID(), name: name)
+    try volume.requireOwnData(toBe: "imported into")
+    if !replaces { try ask([]).requireNoData(of: volume, in: view) }
+    guard let target = reach(volume.nodeID ?? machine(number).id) else { throw Self.unreachable }
+    if existing == nil {
+      volume.usedAt = now
+      volume.nodeID = target.id
+      volume.hasData = true
+      try update { try $0.create(volume) }
+    } else if let locked = try lock([volume]).first, let new = locked.transfer?.dataID {
+      try update { try $0.switchToCopy(of: locked, on: target.id, now: now) }
+      if let location = locked.location(toTrash: !isFinal, now: now) {
+        if replaces { judge.noteDeletion(of: location, isFinal: isFinal) }
+        dispose(of: location)
+      }
+      volume.dataID = new
+      volume.usedAt = now
+    }
+    store(volume, as: volume.dataID, on: target)
+    try judge.checkImport(into: name, at: ModelDisk.directory(of: volume.dataID), on: target, replaces: replaces)
+  }
+
+  private static let unreachable = WarrenError(.failedPrecondition, "a node cannot be reached")
+
+  private func store(_ volume: ClusterVolume, as dataID: String, on machine: ModelMachine) {
+    machine.disk.update(dataID) { copy in
+      copy = VolumeCopy(volume)
+      copy.dataID = dataID
+    }
+  }
+
+  /// - Returns: the volumes as they are once no task uses them.
+  private func lock(_ volumes: [ClusterVolume]) throws -> [ClusterVolume] {
+    let prefix = (newID() as VolumeID).rawValue
+    try update { try $0.lock(volumes, action: "copied", prefix: prefix, term: 1, now: now) }
+    for _ in 0..<10 where !view.tasks(using: volumes).isEmpty || machines.contains(where: \.isStopping) { try tick() }
+    guard view.tasks(using: volumes).isEmpty else {
+      throw DataViolation(.progress, "the users of a locked volume do not stop")
+    }
+    return volumes.compactMap { view.volume($0.id) }
+  }
+
+  private func removeRecord(_ volume: ClusterVolume) throws {
+    try update { transaction in
+      try transaction.delete(volume, now: now)
+      if volume.hasData, !volume.isPath, reach(volume.nodeID) == nil { throw Self.unreachable }
+    }
+  }
+
+  private func found(where isWanted: (VolumeCopy, NodeID) -> Bool) -> [DataSurvey.Found] {
+    machines.filter(\.isConnected).flatMap { machine in
+      machine.disk.copies.filter { isWanted($0, machine.id) }.map { DataSurvey.Found(node: machine.id, copy: $0) }
+    }
+  }
+}

@@ -1,0 +1,258 @@
+import ClusterModel
+import ClusterSecurity
+import TestKit
+
+@testable import ClusterStore
+@testable import Manager
+@testable import Orchestration
+
+/// The managers' real decisions and a model of the workers, in virtual time. The judge watches all that happens.
+final class DataCluster {
+  struct Backup {
+    let view: StoreView
+    let time: Timestamp
+    let account: DataAccount
+  }
+
+  private(set) var view = StoreView()
+  private(set) var now = Timestamp(seconds: 1_000_000)
+  let machines: [ModelMachine]
+  let judge: DataJudge
+  let bug: SeededDataBug?
+  let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
+  var backups: [Backup] = []
+  /// What has happened, for people.
+  var trace: [String] = []
+  /// Each start of a container, with its node and its markers.
+  private(set) var starts: [String] = []
+  private var agenda = Agenda()
+  private var random = SeededGenerator(seed: 1)
+
+  /// - Parameter isOld: the manager is one of 0.2.0, until `upgrade`.
+  init(machines count: Int = 2, isOld: Bool = false, bug: SeededDataBug? = nil) throws {
+    self.bug = bug
+    machines = (1...count).map { ModelMachine(number: $0, bug: bug) }
+    judge = DataJudge(machines: machines)
+    judge.isLenient = isOld
+    var manager = ClusterNode(id: "m1", roles: [.manager], description: NodeDescription(hostname: "m1"))
+    if isOld { manager.description.featureLevel = .stacks }
+    try update { transaction in
+      try transaction.put(Cluster(id: "c"))
+      try transaction.put(manager)
+    }
+    for machine in machines {
+      for directory in [DataMount.device, DataMount.existing] { judge.write(directory, on: machine) }
+      try register(machine)
+    }
+  }
+
+  func machine(_ number: Int) -> ModelMachine { machines[number - 1] }
+
+  func reach(_ node: NodeID?) -> ModelMachine? {
+    machines.first { $0.id == node && $0.isConnected }
+  }
+
+  func newID<Object>() -> Identifier<Object> { .random(using: &random) }
+
+  @discardableResult
+  func update<Result>(_ body: (inout StoreTransaction) throws -> Result) throws -> Result {
+    now = now + .milliseconds(1)
+    var transaction = StoreTransaction(base: view)
+    let result = try body(&transaction)
+    let command = transaction.command(at: now)
+    if command.changes.isEmpty { return result }
+    for change in try view.apply(command, index: view.index + 1) { agenda.note(change) }
+    return result
+  }
+
+  /// - Parameter paths: nil when the nodes are not asked.
+  func survey(_ paths: Set<String>?) -> DataSurvey {
+    var survey = DataSurvey()
+    guard let paths else { return survey }
+    for node in view.nodes where node.roles.contains(.worker) {
+      survey.nodes[node.id] = reach(node.id)?.disk.survey(paths)
+      if survey.nodes[node.id] == nil { survey.silent.insert(node.id) }
+    }
+    return survey
+  }
+
+  // MARK: Time
+
+  /// Lets time pass until nothing happens any more.
+  func settle() throws {
+    for _ in 0..<60 {
+      guard try !tick() else { continue }
+      return try judge.checkAtRest(view)
+    }
+    throw DataViolation(.progress, "the cluster does not come to rest")
+  }
+
+  /// One second of the control loops, the workers and the leader's other duties.
+  /// - Returns: whether anything has happened, or is about to.
+  @discardableResult
+  func tick() throws -> Bool {
+    let before = (view.index, starts.count)
+    now = now + .seconds(1)
+    do {
+      try runOperations()
+      try reconcile()
+      var reports: [StatusReport] = []
+      for machine in machines { reports += try machine.tick(view, now: now) { try start(&$0, on: machine) } }
+      if !reports.isEmpty { try update { _ = try StatusReport.apply(reports, to: &$0, now: now) } }
+      try reconcile()
+      try disposeOfVolumes()
+    } catch let error as WarrenError {
+      throw DataViolation(.progress, "a loop of the leader fails: \(error)")
+    }
+    try judge.checkDisks()
+    return before != (view.index, starts.count) || machines.contains(where: \.isStopping)
+  }
+
+  private func start(_ container: inout ModelMachine.Container, on machine: ModelMachine) throws {
+    if bug == .hidesVolumeNote { container.task.volumeNote = "" }
+    defer {
+      let markers = container.markers.sorted { $0.key < $1.key }.map { "\($0.key) #\($0.value)" }
+      starts.append("\(container.task.displayName) starts on \(machine.id): \(markers.joined(separator: ", "))")
+      trace.append("    \(starts[starts.count - 1]) \(container.task.volumeNote)")
+    }
+    try judge.checkStart(of: &container, on: machine)
+  }
+
+  private func reconcile() throws {
+    for _ in 0..<100 {
+      let (services, placement) = agenda.take(now: now) { view.services.map(\.id) }
+      if services.isEmpty, !placement { return }
+      let reconciler = Reconciler(now: now, newID: newID, budget: TransactionBudget())
+      let outcome = try update { try reconciler.run(services, placement: placement, in: &$0) }
+      for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }
+      if let error = outcome.failed.values.first { throw error }
+    }
+    throw DataViolation(.progress, "the control loops do not come to rest")
+  }
+
+  /// As `OperationRunner` does for stacks.
+  private func runOperations() throws {
+    for operation in view.operations.filter({ !$0.isFinished }).sorted(by: { $0.meta.version < $1.meta.version }) {
+      let cleanup = StackCleanup(id: operation.id, isConnected: { self.reach($0) != nil }, now: { self.now })
+      guard try update({ try cleanup.advance(in: &$0) }) == .done else { continue }
+      for location in view.operation(operation.id)?.garbage ?? [] { dispose(of: location) }
+      try update { _ = try $0.finish(operation.id, error: nil) }
+    }
+  }
+
+  /// As `DataUpkeep` does.
+  private func disposeOfVolumes() throws {
+    for volume in view.volumes where volume.disposal != nil && view.isDisposable(volume) {
+      if let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil {
+        guard reach(location.node) != nil else { continue }
+        dispose(of: location)
+      }
+      try update { try $0.discard(volume, now: now) }
+    }
+  }
+
+  func dispose(of location: DataLocation) {
+    var location = location
+    if bug == .skipsTrash { location.trashed = nil }
+    reach(location.node)?.disk.dispose(of: location)
+  }
+
+  /// As `DataUpkeep` does after a restore, and whenever a node returns.
+  func verify() throws {
+    guard let cluster = view.cluster, cluster.verifiesData || cluster.restoration != nil else { return }
+    let repair = RecordRepair(survey: survey([]), now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
+    for subject in view.subjectsOfRepair() where bug != .skipsVerification {
+      trace += try update { try repair.repair(subject, in: &$0) }.map { "    \($0.kind): \($0.text)" }
+    }
+    while try !update({ try $0.endVerification() }) {}
+  }
+
+  // MARK: Nodes
+
+  private func register(_ machine: ModelMachine) throws {
+    var node = PlanFixture.node(machine.id)
+    node.labels["machine"] = "\(machine.number)"
+    try update { try $0.put(NodeRegistration.arrived(node, stored: $0.view.node(node.id))) }
+  }
+
+  /// Its containers run on.
+  func cutOff(_ number: Int) throws {
+    machine(number).isConnected = false
+    judge.noteOutage(of: machine(number))
+    guard let node = view.node(machine(number).id) else { return }
+    try update { try $0.put(NodeRegistration.wentAway(node, silentFor: .seconds(10))) }
+  }
+
+  func reconnect(_ number: Int) throws {
+    machine(number).isConnected = true
+    try register(machine(number))
+    try verify()
+  }
+
+  /// - Parameter point: a file system that is not mounted afterwards.
+  func reboot(_ number: Int, without point: String? = nil) {
+    let machine = machine(number)
+    judge.noteLoss(of: machine.disk.mount())
+    if let point { machine.disk.unmount(point) }
+    machine.reboot()
+  }
+
+  /// The node is removed, and its machine joins under another name with the disks that it had.
+  func rejoin(_ number: Int) throws {
+    let machine = machine(number)
+    if let node = view.node(machine.id) { try update { try $0.removeNode(node) } }
+    machine.containers = []
+    machine.names.append(NodeID("n\(number)r\(machine.names.count)"))
+    judge.noteRejoin(of: machine, view)
+    try reconnect(number)
+  }
+
+  // MARK: The store
+
+  func backUp() { backups.append(Backup(view: view, time: now, account: judge.account)) }
+
+  /// Nodes that the backup has under earlier names are removed.
+  func restore(_ backup: Backup) throws {
+    now = now + .seconds(1)
+    var old = backup.view
+    old.index = view.index
+    view = try Refounding(manager: "m1", runsContainers: false, now: now, backup: backup.time)(old)
+    agenda = Agenda()
+    agenda.begin(with: view.nodes, view.services)
+    judge.noteRestore(to: backup.account)
+    for machine in machines {
+      for node in machine.names.dropLast().compactMap(view.node) { try update { try $0.removeNode(node) } }
+      if machine.names.count > 1 { judge.noteRejoin(of: machine, view) }
+      if machine.isConnected { try register(machine) } else { try cutOff(machine.number) }
+    }
+    // The loops and the workers do not wait for the survey. Without a volume in the backup nothing holds them back.
+    if view.cluster?.verifiesData == true { try tick() }
+    try verify()
+  }
+
+  /// Strips what 0.2.0 does not store, and then does what the first leader of this version does.
+  func upgrade() throws {
+    for var volume in view.volumes {
+      volume.usedAt = nil
+      volume.lastUsers = []
+      view.set(volume)
+    }
+    for var task in view.tasks {
+      for index in task.volumes.indices { task.volumes[index].boundAt = nil }
+      view.set(task)
+    }
+    for machine in machines {
+      machine.disk.copies = machine.disk.copies.map { VolumeCopy(dataID: $0.dataID, name: $0.name) }
+    }
+    if var manager = view.node("m1") {
+      manager.description.featureLevel = .current
+      try update { try $0.put(manager) }
+    }
+    for name in view.outdatedStacks() { try update { try $0.syncStack(name) } }
+    for id in view.servicesToAdopt() { try update { try $0.adoptData(of: id) } }
+    for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
+      try update { try $0.adoptCopy(volume.id) }
+    }
+    judge.isLenient = false
+  }
+}

@@ -1,0 +1,268 @@
+import ClusterModel
+
+@testable import ClusterStore
+
+/// What the operator's commands mean for the account, and what they have to say.
+extension DataJudge {
+  /// A command that has changed services.
+  struct Change {
+    let services: [String]
+    let before: StoreView
+    let after: StoreView
+    let findings: [Finding]
+    /// It has resolved relative paths.
+    let isDeploy: Bool
+    /// It is a release, or has `--use-local`.
+    let givesUp: Bool
+  }
+
+  // MARK: Changes of services
+
+  func scope(ofRelativePathsIn file: DataFile, isRenewed: Bool) -> String {
+    let stack = file.stack ?? ""
+    return "\(stack)/\(account.generations[stack, default: 0] + (isRenewed ? 1 : 0))"
+  }
+
+  func noteDeploy(of file: DataFile, stack: String, scope: String, _ findings: [Finding]) {
+    let services = file.services.map { file.fullName($0.name) }
+    for name in services { sharers.formUnion(services.map { [name, $0] }) }
+    for mount in file.services.flatMap(\.mounts) {
+      guard let name = file.volumeName(of: mount) else { continue }
+      account.ownVolumes[stack, default: []].insert(name)
+      if mount == .external(name) { account.ownVolumes[stack]?.remove(name) }
+    }
+    let old = self.scope(ofRelativePathsIn: file, isRenewed: false)
+    guard scope != old else { return }
+    // With `--use-local` a path keeps its data, unless the deploy says that this is left behind.
+    account.generations[stack, default: 0] += 1
+    for (name, entry) in account.entries where name.kind == .relative && name.scope == old {
+      if mentions(findings, [.dataLeftBehind], place(of: entry.marker)) { continue }
+      account.entries[DataName(kind: .relative, scope: scope, text: name.text)] = entry
+    }
+  }
+
+  func checkChange(_ change: Change) throws {
+    let before = change.before
+    let findings = change.findings
+    let services = change.after.services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
+    for finding in findings {
+      let words = Self.words(of: finding)
+      let named = change.after.services.map(\.spec.name).filter(words.contains)
+      if finding.kind == .dataShared { sharers.insert(Set(named)) }
+      if finding.kind == .dataMissing, words.contains("reads") { warnedReaders.formUnion(named) }
+      if finding.kind == .dataMissing, words.contains("removed") { toldToRelease.formUnion(named) }
+    }
+    let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }
+    for service in services where change.services.contains(service.spec.name) {
+      let isResolved = change.isDeploy || !uses(of: service).contains { $0.name.kind == .relative }
+      if isResolved, haveAllAnswered { awaitingDeploy.remove(service.spec.name) }
+      noteExceptions(for: service, beside: services.filter { $0.id != service.id }, change)
+    }
+    if isLenient { return }
+    let kept = services.flatMap { uses(of: $0) }.map(\.name)
+    for old in before.services.sorted(by: { $0.spec.name < $1.spec.name }) where !old.deleting {
+      let new = services.first { $0.id == old.id }
+      // The managers learn an image's VOLUMEs only from its first task.
+      let hasNewImage = new.map { $0.spec.task.container.image != old.spec.task.container.image } ?? false
+      // The data of a slot that is scaled away waits for that slot.
+      for use in uses(of: old, upTo: new?.spec.mode.replicas)
+      where use.isWritten && !kept.contains(where: use.name.overlaps) {
+        if hasNewImage, use.target == DataService.imageVolume { continue }
+        guard let place = place(of: use.name), !mentions(findings, [.dataLeftBehind], place),
+          !isUsed(place, as: use.name, by: kept)
+        else { continue }
+        throw DataViolation(.said, "\(use.name) is left behind on \(place.machine.id), and the command does not say so")
+      }
+    }
+  }
+
+  /// The cases in which a name may get other data, provided that the command warns of it.
+  private func noteExceptions(for service: ClusterService, beside others: [ClusterService], _ change: Change) {
+    let findings = change.findings
+    for use in uses(of: service) {
+      let related = account.entries.filter { use.name.overlaps($0.key) }
+      let sharing = others.filter { uses(of: $0).contains { $0.isWritten && $0.name.overlaps(use.name) } }
+      let isConstrainedApart = sharing.contains {
+        $0.spec.task.placement.constraints != service.spec.task.placement.constraints
+      }
+      if use.name.kind == .path, related.isEmpty, isConstrainedApart { account.splitPaths.insert(use.name) }
+      for (name, entry) in related {
+        guard let place = place(of: entry.marker) else { continue }
+        let isRemade = place.isHidden && mentions(findings, [.dataMissing, .dataLeftBehind], place)
+        // A constraint does not take a service from data that it has had, unless that was asked for.
+        let hasHad = users[name]?.contains(service.id) == true && !use.mayStayBehind
+        let isExcluded = !hasHad && !service.spec.allows(node: change.after.node(place.machine.id))
+        let isLeft =
+          name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
+        // Without a record, a path with files on several nodes is ambiguous, and a silent node's data is unknown.
+        let isGuessed =
+          entry.isUnknownToStore && (place.copy == nil && name.kind != .relative || !place.isInReach)
+          && findings.contains { $0.severity == .warning && Self.words(of: $0).contains(place.machine.id.rawValue) }
+        if isRemade || isLeft || isGuessed { account.entries[name] = nil }
+        if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
+      }
+    }
+  }
+
+  /// Whether the directory is still mounted under another name, or has no files of its own.
+  private func isUsed(_ place: Place, as name: DataName, by kept: [DataName]) -> Bool {
+    place.directory == DataMount.device
+      || kept.contains { other in
+        name.isPath && other.kind == name.kind && other.text.overlaps(path: name.text)
+      }
+  }
+
+  /// Of all its slots. A service without replicas counts as having one.
+  func uses(of service: ClusterService, upTo limit: Int? = nil) -> [DataUse] {
+    let spec = service.spec
+    guard let replicas = spec.mode.replicas else {
+      return machines.flatMap { account.uses(of: spec.task, service: spec.name, slot: 0, node: $0.id) }
+    }
+    return (1...max(1, min(replicas, limit ?? replicas))).flatMap {
+      account.uses(of: spec.task, service: spec.name, slot: $0, node: nil)
+    }
+  }
+
+  /// Whether one of the findings says what the data is, and where.
+  private func mentions(_ findings: [Finding], _ kinds: [Finding.Kind], _ place: Place?) -> Bool {
+    guard let place else { return false }
+    return findings.contains { finding in
+      let words = Self.words(of: finding)
+      let isNamed = words.contains { $0 == place.copy?.name || $0.hasPrefix("/") && $0.overlaps(path: place.directory) }
+      return kinds.contains(finding.kind) && isNamed && place.machine.names.contains { words.contains($0.rawValue) }
+    }
+  }
+
+  private static func words(of finding: Finding) -> [String] {
+    finding.text.split { " ,;:".contains($0) }.map(String.init)
+  }
+
+  // MARK: Deletions
+
+  func noteDeletion(of location: DataLocation, isFinal: Bool) {
+    let markers = markers(in: ModelDisk.directory(of: location.dataID), on: location.node)
+    permit(markers, isFinal: isFinal)
+    forget(markers)
+  }
+
+  func noteRenewal(of service: String, isFinal: Bool) {
+    let isOwn = { (name: DataName) in name.kind == .anonymous && name.scope.hasPrefix("\(service).") }
+    permit(markers(whoseNames: isOwn), isFinal: isFinal)
+    account.entries = account.entries.filter { !isOwn($0.key) }
+  }
+
+  func noteDeletionOfVolumes(ofStack stack: String, isFinal: Bool) {
+    let markers = markers { name in
+      let isOwn = name.text.hasPrefix("\(stack)_") || account.ownVolumes[stack]?.contains(name.text) == true
+      return name.kind == .volume ? isOwn : name.kind == .anonymous && name.scope.hasPrefix("\(stack)_")
+    }
+    permit(markers, isFinal: isFinal)
+    for name in account.entries.keys where name.text == "\(stack)_device" { account.entries[name] = nil }
+  }
+
+  /// A prune takes only what no service would mount at any scale, or after any failover.
+  func notePrune(all: Bool, _ view: StoreView) {
+    let specs = view.services.filter { !$0.deleting }.map(\.spec)
+    let sources = specs.flatMap(\.task.namedVolumes).flatMap { mount in
+      (1...DataOperator.mostReplicas).map { mount.source.replacing("{{.Task.Slot}}", with: "\($0)") }
+    }
+    let markers = markers { name in
+      if name.kind == .volume { return all && !sources.contains(name.text) }
+      return name.kind == .anonymous && !specs.contains { name.scope.hasPrefix("\($0.name).") }
+    }
+    permit(markers, isFinal: false)
+  }
+
+  private func permit(_ markers: [Marker], isFinal: Bool) {
+    for marker in markers {
+      account.permits[marker] = max(account.permits[marker] ?? .trash, isFinal ? .delete : .trash)
+    }
+  }
+
+  private func markers(whoseNames areAll: (DataName) -> Bool) -> [Marker] {
+    names.filter { $0.value.allSatisfy(areAll) }.map(\.key)
+  }
+
+  private func markers(in directory: String, on node: NodeID?) -> [Marker] {
+    guard let disk = machines.first(where: { $0.names.contains(node ?? "") })?.disk else { return [] }
+    return disk.markers(in: directory) + disk.hiddenMarkers.filter { $0.key.isWithin(directory) }.values
+  }
+
+  // MARK: Other commands on volumes
+
+  func checkRelease(of directory: String, on node: NodeID, _ view: StoreView, _ findings: [Finding]) throws {
+    let wanted = view.services.filter { !$0.deleting }.flatMap { uses(of: $0) }.filter(\.isWritten).map(\.name)
+    for name in wanted where name.kind == .volume {
+      guard let place = place(of: name), place.directory == directory, place.machine.id == node else { continue }
+      if mentions(findings, [.dataLeftBehind], place) { continue }
+      throw DataViolation(.said, "\(name) is released, and the command does not say where its data is")
+    }
+  }
+
+  /// The operator has deleted or released a record.
+  /// - Parameter directory: what it named, if that stays on the disk.
+  func noteGivenUp(_ volume: String, at directory: String?, on node: NodeID?) {
+    let markers = directory.map { self.markers(in: $0, on: node) } ?? []
+    for (name, entry) in account.entries where name == .volume(volume) || markers.contains(entry.marker) {
+      account.entries[name] = nil
+      splitScopes.insert(name.scope)
+    }
+  }
+
+  /// The operator has undeleted or adopted a directory.
+  func noteReturn(of copy: VolumeCopy, on node: NodeID) {
+    account.entries[.volume(copy.name)] = nil
+    for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
+      account.permits[marker] = nil
+      // Its slot may be running elsewhere, with other data.
+      let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
+      for name in names[marker] ?? [] { account.entries[name] = entry }
+    }
+  }
+
+  func checkImport(into volume: String, at directory: String, on machine: ModelMachine, replaces: Bool) throws {
+    if !replaces, let entry = account.entries[.volume(volume)], place(of: entry.marker)?.isInReach == true {
+      throw DataViolation(.nothingGone, "an import without --replace takes the place of #\(entry.marker)")
+    }
+    let marker = write(directory, on: machine)
+    names[marker] = [.volume(volume)]
+    account.entries[.volume(volume)] = DataAccount.Entry(marker: marker)
+  }
+
+  // MARK: Machines and backups
+
+  func noteOutage(of machine: ModelMachine) {
+    for name in account.entries.keys where place(of: name)?.machine === machine {
+      account.entries[name]?.wasOutOfReach = true
+    }
+  }
+
+  func noteRejoin(of machine: ModelMachine, _ view: StoreView) {
+    noteOutage(of: machine)
+    awaitingDeploy.formUnion(view.services.map(\.spec.name))
+  }
+
+  /// Something else than Warren has removed these markers.
+  func noteLoss(of markers: [Marker]) {
+    live.subtract(markers)
+    forget(markers)
+  }
+
+  /// A name keeps its newest data, as far as the nodes that answer can tell which that is.
+  func noteRestore(to backup: DataAccount) {
+    hasRestored = true
+    account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
+    for (name, entry) in account.entries {
+      let old = backup.entries[name]
+      let isSame = old?.marker == entry.marker
+      // A path's node is in the store only, so a restore undoes a release.
+      let isUndone = name.isPath && old != nil && !isSame
+      let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
+      account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
+      if isUndone || isUntold { account.entries[name] = nil }
+    }
+    for (stack, generation) in account.generations where backup.generations[stack] != generation {
+      account.generations[stack] = generation + 1
+    }
+  }
+}

@@ -1,0 +1,218 @@
+import ClusterModel
+
+@testable import ClusterStore
+@testable import Orchestration
+
+/// Checks the three rules of docs/design/data.md against what containers find in their directories.
+///
+/// Of the store it reads only the services and their tasks. This file has the checks of what happens on the machines.
+final class DataJudge {
+  struct Place {
+    let machine: ModelMachine
+    let directory: String
+    /// Nil unless it is in a volume's directory.
+    let copy: VolumeCopy?
+    let isHidden: Bool
+
+    var isInReach: Bool { machine.isConnected && !isHidden && copy?.deletedAt == nil }
+  }
+
+  let machines: [ModelMachine]
+  var account = DataAccount()
+  /// While 0.2.0 runs, the judge only takes notes.
+  var isLenient = false
+  /// All that each marker was mounted as.
+  var names: [Marker: Set<DataName>] = [:]
+  /// The markers that were outside the trash at the last check.
+  var live: Set<Marker> = []
+  /// Pairs of services that one file has declared, or whose sharing a command has warned of.
+  var sharers: Set<Set<String>> = []
+  /// Services that were warned of a path which they read.
+  var warnedReaders: Set<String> = []
+  /// The scopes of which the operator has given up a path, so that those above and below it may be elsewhere.
+  var splitScopes: Set<String> = []
+  /// Services that have not been deployed since a machine changed its name. Only a deploy follows it.
+  var awaitingDeploy: Set<String> = []
+  /// Services that were told to release data of a removed node.
+  var toldToRelease: Set<String> = []
+  /// The services that have started with each name.
+  var users: [DataName: Set<ServiceID>] = [:]
+  var hasRestored = false
+  /// How often a task has had to find the data of an earlier one.
+  private(set) var comparisons = 0
+  private var lastMarker = 0
+
+  init(machines: [ModelMachine]) { self.machines = machines }
+
+  @discardableResult
+  func write(_ directory: String, on machine: ModelMachine) -> Marker {
+    lastMarker += 1
+    machine.disk.make(directory, marker: lastMarker)
+    live.insert(lastMarker)
+    return lastMarker
+  }
+
+  func place(of marker: Marker) -> Place? {
+    for machine in machines {
+      let visible = machine.disk.markers.first { $0.value == marker }
+      guard let directory = (visible ?? machine.disk.hiddenMarkers.first { $0.value == marker })?.key else { continue }
+      return Place(
+        machine: machine, directory: directory, copy: machine.disk.copy(holding: directory), isHidden: visible == nil)
+    }
+    return nil
+  }
+
+  func place(of name: DataName) -> Place? { account.entries[name].flatMap { place(of: $0.marker) } }
+
+  func uses(of task: ClusterTask) -> [DataUse] {
+    account.uses(of: task.spec, service: task.serviceName, slot: task.slot, node: task.nodeID)
+  }
+
+  // MARK: Rule 1
+
+  /// A writer leaves a marker in each directory that has none.
+  func checkStart(of container: inout ModelMachine.Container, on machine: ModelMachine) throws {
+    let task = container.task
+    let uses = uses(of: task)
+    let earlier = container.markers
+    for use in uses where use.isWritten {
+      guard let directory = container.directories[use.target] else { continue }
+      let marker = machine.disk.markers[directory] ?? write(directory, on: machine)
+      container.markers[use.target] = marker
+      let entry = account.entries[use.name]
+      if use.name.text.hasSuffix("device"), directory != DataMount.device {
+        throw DataViolation(.sameData, "\(task.displayName) gets a plain directory for \(use.name)")
+      }
+      // A container that starts again has the mounts that it was made with, whatever its names stand for by now.
+      if let had = earlier[use.target], had != entry?.marker { continue }
+      if entry != nil { comparisons += 1 }
+      if let entry, entry.marker != marker, !isLenient {
+        try checkLoss(
+          of: use, entry, by: task, isOnlyData: uses.allSatisfy(\.mayStayBehind), isRestart: !earlier.isEmpty)
+      }
+      if entry == nil, !isLenient { try checkNesting(of: use, at: directory, on: machine, by: task) }
+      account.entries[use.name] = DataAccount.Entry(marker: marker)
+      names[marker, default: []].insert(use.name)
+      users[use.name, default: []].insert(task.serviceID)
+    }
+    try checkWriters(beside: container, on: machine)
+  }
+
+  private func checkLoss(
+    of use: DataUse, _ entry: DataAccount.Entry, by task: ClusterTask, isOnlyData: Bool, isRestart: Bool
+  ) throws {
+    let text = "\(task.displayName) starts without #\(entry.marker), the data of \(use.name)"
+    // It stays behind if its node is lost, or if other data or a constraint takes the task elsewhere.
+    let hasReason = entry.wasOutOfReach || !isOnlyData || !task.spec.placement.constraints.isEmpty
+    guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
+    if task.volumeNote.isEmpty { throw DataViolation(.said, "\(text), and has no note of that") }
+  }
+
+  /// A path that is mounted for the first time is in the same tree as one above or below it.
+  private func checkNesting(of use: DataUse, at directory: String, on machine: ModelMachine, by task: ClusterTask)
+    throws
+  {
+    guard use.name.kind == .path, !use.mayStayBehind, !splitScopes.contains(use.name.scope) else { return }
+    let others = account.entries.keys.filter(use.name.overlaps).compactMap { place(of: $0) }
+    if others.isEmpty || others.contains(where: { $0.machine === machine }) { return }
+    throw DataViolation(.sameData, "\(task.displayName) gets \(use.name) apart from the paths above or below it")
+  }
+
+  // MARK: Rule 2
+
+  func checkDisks() throws {
+    var outside: Set<Marker> = []
+    var trashed: Set<Marker> = []
+    for disk in machines.map(\.disk) {
+      let trash = disk.copies.filter { $0.deletedAt != nil }.map { ModelDisk.directory(of: $0.dataID) }
+      for (directory, marker) in disk.markers {
+        if trash.contains(where: directory.isWithin) { trashed.insert(marker) } else { outside.insert(marker) }
+      }
+      outside.formUnion(live.intersection(disk.hiddenMarkers.values))
+    }
+    for marker in live.subtracting(outside).sorted() {
+      let text = "#\(marker), the data of \((names[marker] ?? []).map(\.description).sorted())"
+      guard let permit = account.permits[marker] else { throw DataViolation(.nothingGone, "no command named \(text)") }
+      if permit == .trash, !trashed.contains(marker) { throw DataViolation(.nothingGone, "the trash lacks \(text)") }
+      forget([marker])
+    }
+    live = outside
+  }
+
+  func forget(_ markers: [Marker]) { account.entries = account.entries.filter { !markers.contains($0.value.marker) } }
+
+  // MARK: Rule 3
+
+  private func checkWriters(beside container: ModelMachine.Container, on machine: ModelMachine) throws {
+    let own = container.markers.keys.compactMap { container.directories[$0] }
+    for other in machine.containers where other.isRunning {
+      let written = other.markers.keys.compactMap { other.directories[$0] }.sorted()
+      guard let directory = written.first(where: { own.contains(where: $0.overlaps) }) else { continue }
+      let pair: Set = [container.task.serviceName, other.task.serviceName]
+      if isLenient { sharers.insert(pair) }
+      if pair.count == 1 ? container.task.slot != other.task.slot : sharers.contains(pair) { continue }
+      throw DataViolation(
+        .oneWriter, "\(container.task.displayName) and \(other.task.displayName) both write to \(directory)")
+    }
+  }
+
+  // MARK: At rest
+
+  func checkAtRest(_ view: StoreView) throws {
+    if isLenient { return }
+    let isWhole = machines.allSatisfy { $0.isConnected && $0.disk.unmounted == nil }
+    if isWhole, view.operations.allSatisfy(\.isFinished) { account.permits = [:] }
+    for service in view.services.sorted(by: { $0.spec.name < $1.spec.name }) where isWhole {
+      if awaitingDeploy.contains(service.spec.name) { continue }
+      try checkProgress(of: service, view)
+      for machine in machines {
+        for container in machine.containers where container.isRunning && container.task.serviceID == service.id {
+          try checkReads(of: container, on: machine, view)
+        }
+      }
+    }
+  }
+
+  private func checkProgress(of service: ClusterService, _ view: StoreView) throws {
+    let name = service.spec.name
+    if service.deleting { throw DataViolation(.progress, "\(name) is never deleted") }
+    let allowed = machines.filter { service.spec.allows(node: view.node($0.id)) }
+    let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let running = machines.flatMap(\.containers).filter(\.isRunning).map(\.task.id)
+    let waiting = tasks.filter { !running.contains($0.id) }.sorted { $0.displayName < $1.displayName }
+    let isComplete = tasks.count == service.spec.mode.replicas ?? allowed.count
+    if waiting.isEmpty, isComplete || allowed.isEmpty { return }
+    guard let task = waiting.first else { throw DataViolation(.progress, "\(name) has \(tasks.count) tasks") }
+    if task.status.message.isEmpty { throw DataViolation(.said, "\(task.displayName) does not say why it waits") }
+    let names = uses(of: task).map(\.name)
+    // A backup may name data that has been deleted since.
+    if hasRestored, names.contains(where: { account.entries[$0] == nil }) { return }
+    // Only the operator knows which node is a removed one, if several have the directory and none has noted it.
+    let isAmbiguous = names.contains { $0.text.hasSuffix("device") || account.entries[$0] == nil }
+    if isAmbiguous, toldToRelease.contains(name), task.status.message.hasSuffix("was removed") { return }
+    let held = uses(of: task).filter { !$0.mayStayBehind }.map(\.name)
+    let homes = account.entries.keys.filter { held.contains(where: $0.overlaps) }.compactMap { place(of: $0)?.machine }
+    guard allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) else { return }
+    throw DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
+  }
+
+  /// A reader sees what a service of its stack writes.
+  private func checkReads(of container: ModelMachine.Container, on machine: ModelMachine, _ view: StoreView) throws {
+    let task = container.task
+    for use in uses(of: task) where !use.isWritten && !warnedReaders.contains(task.serviceName) && task.slot > 0 {
+      let writers = machines.filter { other in
+        other.containers.contains { $0.isRunning && uses(of: $0.task).contains { $0.isWritten && $0.name == use.name } }
+      }
+      guard !writers.isEmpty, let marker = account.entries[use.name]?.marker else { continue }
+      let found = container.directories[use.target].flatMap { machine.disk.markers[$0] }
+      // Replicas that were asked to spread have a directory each, and any of them will do.
+      let isReplica = found.flatMap { names[$0] }?.contains { $0.scope.hasPrefix("\(use.name.scope)_") } == true
+      if found == marker || isReplica { continue }
+      throw DataViolation(.sameData, "\(task.displayName) does not see #\(marker), which is written to \(use.name)")
+    }
+  }
+}
+
+extension ServiceSpec {
+  func allows(node: ClusterNode?) -> Bool { node.map(PlacementRules(task.placement).match) ?? false }
+}

@@ -1,0 +1,60 @@
+import ClusterModel
+
+/// The steps of an operator, carried out on a new cluster until the judge objects.
+struct DataRun {
+  static let actionsPerSeed = 40
+
+  let steps: [DataStep]
+  let cluster: DataCluster
+  private(set) var violation: DataViolation?
+  /// The kinds of the steps that were not refused.
+  private(set) var performed: [DataStep] = []
+
+  init(seed: UInt64, bug: SeededDataBug? = nil) throws {
+    try self.init(DataOperator.steps(seed: seed, count: Self.actionsPerSeed), bug: bug)
+  }
+
+  init(_ steps: [DataStep], bug: SeededDataBug? = nil, traces: Bool = false) throws {
+    cluster = try DataCluster(machines: DataOperator.machines, isOld: steps.contains(.upgrade), bug: bug)
+    var done: [DataStep] = []
+    for step in steps where violation == nil {
+      done.append(step)
+      if traces { cluster.trace.append("\(step)".replacing("ManagerTests.", with: "")) }
+      do {
+        try step.perform(on: cluster)
+        try cluster.judge.checkDisks()
+        performed.append(step)
+      } catch let error as WarrenError {
+        cluster.trace.append("    refused: \(error)")
+        // The store's own refusals mean that a plan has contradicted itself.
+        let isRefusal = [.failedPrecondition, .notFound, .alreadyExists].contains(error.code)
+        if !isRefusal || error.message.contains("(id ") {
+          violation = DataViolation(.progress, "\(step.kind): \(error)")
+        }
+      } catch let error as DataViolation {
+        violation = error
+      }
+    }
+    self.steps = done
+  }
+
+  /// The trace of the fewest of its steps that still break the same rule.
+  func shortestTrace() throws -> String {
+    var steps = steps
+    var length = max(1, steps.count / 4)
+    while length > 0 {
+      var start = steps.count - length
+      while start >= 0 {
+        let rest = Array(steps[..<start] + steps[(start + length)...])
+        // Without the upgrade, or what comes before it, the run would be of another version.
+        let keepsUpgrade = rest.contains(.upgrade) == steps.contains(.upgrade) || steps.first == .upgrade
+        if keepsUpgrade, case let run = try DataRun(rest), run.violation?.rule == violation?.rule { steps = run.steps }
+        start = min(start, steps.count) - length
+      }
+      length /= 2
+    }
+    let run = try DataRun(steps, traces: true)
+    return (run.cluster.trace + ["\(run.violation?.description ?? "the violation does not repeat")"]).joined(
+      separator: "\n")
+  }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+
+@testable import ClusterStore
+@testable import Manager
+
+/// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists by then.
+enum DataStep: Hashable {
+  case deploy(DataFile, DataClient, prunes: Bool, usesLocal: Bool)
+  case rollBackStack(String)
+  case deleteStack(String, withVolumes: Bool, now: Bool)
+  case scale(pick: Int, to: Int)
+  case restart(pick: Int)
+  case renew(pick: Int, now: Bool)
+  case rollBackService(pick: Int)
+  case deleteService(pick: Int)
+  case deleteVolume(pick: Int, now: Bool)
+  case prune(all: Bool)
+  case undelete(pick: Int, replaces: Bool)
+  case adopt(pick: Int)
+  case release(pick: Int)
+  case move(pick: Int, to: Int)
+  case importVolume(String, on: Int, replaces: Bool, now: Bool)
+  case cutOff(Int)
+  case reboot(Int, without: String?)
+  case rejoin(Int)
+  /// Every machine is connected again, with all its disks.
+  case heal
+  case backUp
+  case restore(pick: Int)
+  case upgrade
+  /// Nil for as long as something happens.
+  case wait(seconds: Int?)
+
+  /// `deploy`.
+  var kind: String { String("\(self)".prefix(while: \.isLetter)) }
+
+  /// - Throws: a `WarrenError` when the command is refused.
+  func perform(on cluster: DataCluster) throws {
+    func choose<Choice>(_ pick: Int, _ choices: [Choice], _ text: (Choice) -> String) throws -> Choice {
+      if choices.isEmpty { throw WarrenError(.notFound, "there is nothing to choose from") }
+      cluster.trace.append("    of \(text(choices[pick % choices.count]))")
+      return choices[pick % choices.count]
+    }
+    func service(_ pick: Int) throws -> String {
+      try choose(pick, cluster.view.services.map(\.spec.name).sorted()) { $0 }
+    }
+    func record(_ pick: Int, where fits: (ClusterVolume) -> Bool) throws -> ClusterVolume {
+      try choose(pick, cluster.records.filter(fits), \.placeText)
+    }
+    switch self {
+    case .deploy(let file, let client, let prunes, let usesLocal):
+      try cluster.deploy(file, from: client, prunes: prunes, usesLocal: usesLocal)
+    case .rollBackStack(let stack): try cluster.rollBack(stack: stack)
+    case .deleteStack(let stack, let withVolumes, let now):
+      try cluster.delete(stack: stack, withVolumes: withVolumes, now: now)
+    case .scale(let pick, let replicas): try cluster.scale(service(pick), to: replicas)
+    case .restart(let pick): try cluster.restart(service(pick))
+    case .renew(let pick, let now): try cluster.renew(service(pick), now: now)
+    case .rollBackService(let pick): try cluster.rollBack(service: service(pick))
+    case .deleteService(let pick): try cluster.delete(service: service(pick))
+    case .deleteVolume(let pick, let now):
+      let users = pick % 4 == 0 ? [:] : cluster.view.volumeUsers()
+      try cluster.delete(volume: record(pick / 4) { users[$0.id] == nil }, now: now)
+    case .prune(let all): try cluster.prune(all: all)
+    case .undelete(let pick, let replaces):
+      let trash = cluster.trash.filter { !Self.isOfGlobalService($0.copy.name) }
+      try cluster.undelete(choose(pick, trash, \.copy.name), replaces: replaces)
+    case .adopt(let pick):
+      try cluster.adopt(
+        choose(pick, cluster.unknownVolumes.filter { !Self.isOfGlobalService($0.copy.name) }, \.copy.name))
+    case .release(let pick): try cluster.release(record(pick) { !Self.isOfGlobalService($0.name) })
+    case .move(let pick, let machine):
+      try cluster.move(record(pick) { !$0.isPath && !Self.isOfGlobalService($0.name) }, to: machine)
+    case .importVolume(let name, let machine, let replaces, let now):
+      try cluster.importVolume(name, on: machine, replaces: replaces, now: now)
+    case .cutOff(let machine): try cluster.cutOff(machine)
+    case .reboot(let machine, let point):
+      cluster.reboot(machine, without: point)
+      guard point == ModelDisk.volumesRoot else { return }
+      try cluster.settle()
+      cluster.reboot(machine)
+    case .rejoin(let machine): try cluster.rejoin(machine)
+    case .heal:
+      for machine in cluster.machines {
+        if machine.disk.unmounted != nil { cluster.reboot(machine.number) }
+        if !machine.isConnected { try cluster.reconnect(machine.number) }
+      }
+    case .backUp: cluster.backUp()
+    case .restore(let pick): try cluster.restore(choose(pick, cluster.backups) { "\($0.view.index)" })
+    case .upgrade:
+      try cluster.settle()
+      let starts = cluster.starts
+      try cluster.upgrade()
+      try cluster.settle()
+      if cluster.starts != starts { throw DataViolation(.sameData, "the upgrade restarts a task") }
+    case .wait(let seconds):
+      guard let seconds else { return try cluster.settle() }
+      for _ in 0..<seconds { try cluster.tick() }
+    }
+  }
+
+  /// Such a volume belongs to its node, so the operator gives it no other data.
+  private static func isOfGlobalService(_ name: String) -> Bool { name.contains(DataOperator.globalService) }
+}
+
+extension DataFile: CustomStringConvertible {
+  var description: String {
+    let services = services.map { service in
+      let mounts = service.mounts.map { "\($0)" }.joined(separator: ", ")
+      let count = service.replicas.map { "x\($0)" } ?? "global"
+      return "\(service.name) \(count)\(service.spreads ? " spread" : "") \(service.image) [\(mounts)]"
+    }
+    return "\(stack ?? "service")\(machine.map { " on machine \($0)" } ?? "") {\(services.joined(separator: "; "))}"
+  }
+}
+
+extension DataClient: CustomStringConvertible {
+  var description: String { machine.map { "from \(checkout) of machine \($0)" } ?? "from a laptop" }
+}

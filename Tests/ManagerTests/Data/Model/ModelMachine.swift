@@ -1,0 +1,157 @@
+import ClusterModel
+
+@testable import ClusterStore
+@testable import Manager
+@testable import Orchestration
+
+/// A worker, as far as data is concerned. It follows `Agent`, `PathGuard` and `VolumeDirectories`.
+final class ModelMachine {
+  struct Container {
+    var task: ClusterTask
+    /// By target: the directory on the machine. Empty until it first starts.
+    var directories: [String: String] = [:]
+    /// By target: what it found or wrote at its last start.
+    var markers: [String: Marker] = [:]
+    var starts = 0
+    var isRunning = false
+    var obstacle = ""
+    /// Set once it is no longer wanted.
+    var ticksToStop: Int?
+  }
+
+  private static let stopTicks = 3
+
+  let number: Int
+  /// All that it has had, the current one last.
+  var names: [NodeID]
+  var isConnected = true
+  var disk = ModelDisk()
+  var containers: [Container] = []
+  private let bug: SeededDataBug?
+
+  var id: NodeID { names[names.count - 1] }
+  var isStopping: Bool { containers.contains { $0.ticksToStop != nil } }
+
+  init(number: Int, bug: SeededDataBug?) {
+    self.number = number
+    self.bug = bug
+    names = [NodeID("n\(number)")]
+  }
+
+  /// Its containers start again by themselves, also without a manager.
+  func reboot() {
+    for index in containers.indices { containers[index].isRunning = false }
+  }
+
+  /// One second of the worker.
+  /// - Parameter started: told of each start, with the container as it is then.
+  /// - Returns: what it reports to the managers.
+  func tick(_ view: StoreView, now: Timestamp, started: (inout Container) throws -> Void) throws -> [StatusReport] {
+    let assigned = isConnected ? view.tasks(onNode: id).filter { $0.isPlaced && !$0.status.state.isTerminal } : []
+    let tasks = assigned.sorted { $0.id < $1.id }
+    if isConnected { follow(tasks) }
+    for index in containers.indices { containers[index].ticksToStop? -= 1 }
+    containers.removeAll { container in container.ticksToStop.map { $0 <= 0 || !container.isRunning } ?? false }
+    for index in containers.indices where !containers[index].isRunning {
+      var container = containers[index]
+      guard isConnected || container.starts > 0 else { continue }
+      container.obstacle = obstacle(to: container) ?? ""
+      if container.obstacle.isEmpty {
+        mount(&container)
+        try started(&container)
+        container.starts += 1
+        container.isRunning = true
+      }
+      containers[index] = container
+    }
+    return tasks.compactMap { report(on: $0, now: now) }
+  }
+
+  private func follow(_ tasks: [ClusterTask]) {
+    for index in containers.indices where containers[index].ticksToStop == nil {
+      guard let task = tasks.first(where: { $0.id == containers[index].task.id }), task.desiredState == .running else {
+        containers[index].ticksToStop = Self.stopTicks
+        continue
+      }
+      guard !task.paths.isEmpty, !task.awaitsVerification, task.paths != containers[index].task.paths else { continue }
+      containers[index].task.paths = task.paths
+      if containers[index].isRunning { for binding in task.paths { disk.note(binding) } }
+    }
+    for task in tasks where task.desiredState == .running && !task.awaitsVerification {
+      if !containers.contains(where: { $0.task.id == task.id }) { containers.append(Container(task: task)) }
+    }
+  }
+
+  private func report(on task: ClusterTask, now: Timestamp) -> StatusReport? {
+    var status = task.status
+    if let container = containers.first(where: { $0.task.id == task.id }) {
+      if container.ticksToStop != nil { return nil }
+      status.state = container.isRunning ? .running : .waiting
+      status.message = container.obstacle
+      if status.state < task.status.state { status.attempt += 1 }
+      if container.starts > 0 {
+        status.hasMountedVolumes = true
+        status.anonymousVolumes = Self.bindings(of: task).filter(\.isAnonymous).map(\.target)
+      }
+    } else if task.desiredState != .running {
+      status.state = .shutdown
+    }
+    if status == task.status { return nil }
+    status.since = now
+    return StatusReport(node: id, update: TaskStatusUpdate(taskID: task.id, status: status))
+  }
+
+  private func obstacle(to container: Container) -> String? {
+    let task = container.task
+    for old in containers where old.ticksToStop != nil && bug != .doesNotWaitForWriters {
+      let own = Self.writtenPaths(of: task)
+      let sharesPath = Self.writtenPaths(of: old.task).contains { own.contains(where: $0.overlaps) }
+      let sharesVolume = task.volumes.contains { old.task.uses(data: $0.dataID) }
+      let isSuccessor = old.task.displayName == task.displayName && (!task.volumes.isEmpty || task.isPinned)
+      if sharesPath || sharesVolume || isSuccessor { return "waiting for \(old.task.displayName) to stop" }
+    }
+    let wasMounted = container.starts > 0 || task.status.hasMountedVolumes
+    for binding in task.paths where bug != .makesMissingPaths {
+      let hadData = !binding.isNew || wasMounted || disk.notes.contains { $0.dataID == binding.dataID }
+      if hadData, disk.state(of: binding.path) == .missing { return "\(binding.path) had data and is missing" }
+    }
+    for binding in Self.bindings(of: task) where binding.options.isEmpty {
+      let copy = disk.copy(binding.dataID)
+      if copy?.deletedAt != nil { return "the data of volume \(binding.name) is in this node's trash" }
+      guard copy == nil, !binding.isNew || wasMounted, bug != .makesMissingVolumes else { continue }
+      return "the data of volume \(binding.name) is not on this node"
+    }
+    return nil
+  }
+
+  private func mount(_ container: inout Container) {
+    let task = container.task
+    for mount in task.spec.container.mounts where mount.kind == .bind {
+      container.directories[mount.target] = mount.source
+    }
+    for binding in task.paths { disk.note(binding) }
+    for binding in Self.bindings(of: task) {
+      guard binding.options.isEmpty else {
+        container.directories[binding.target] = binding.options.device
+        continue
+      }
+      disk.update(binding.dataID) { copy in
+        copy.name = binding.name
+        copy.usedAt = [copy.usedAt, binding.boundAt].compactMap(\.self).max()
+        copy.owner = binding.isAnonymous ? task.newAnonymousVolume(at: binding.target).owner : nil
+      }
+      let subpath = task.spec.container.mount(at: binding.target)?.subpath ?? ""
+      let directory = ModelDisk.directory(of: binding.dataID)
+      container.directories[binding.target] = subpath.isEmpty ? directory : "\(directory)/\(subpath)"
+    }
+    for directory in container.directories.values { disk.make(directory) }
+  }
+
+  private static func bindings(of task: ClusterTask) -> [VolumeBinding] {
+    task.allVolumes(imageVolumes: task.spec.imageVolumes)
+  }
+
+  private static func writtenPaths(of task: ClusterTask) -> [String] {
+    task.spec.writtenPaths + task.volumes.filter { !$0.options.isEmpty }.map(\.options.device)
+  }
+}

@@ -1,0 +1,20 @@
+/// A fault that the model adds to the managers or the nodes, to show that the judge notices it.
+enum SeededDataBug: CaseIterable {
+  /// A deploy does not ask the nodes what they have.
+  case emptySurvey
+  /// The records of paths vanish with their services, as pins did.
+  case dropsClaims
+  /// Tasks start after a restore on what the backup says.
+  case skipsVerification
+  /// `volume prune` keeps only what the next task would mount.
+  case prunesByUsers
+  /// `stack delete --volumes` takes the copy of a relative path for a volume.
+  case deletesCopies
+  case skipsTrash
+  case hidesLeftBehind
+  case hidesSharing
+  case hidesVolumeNote
+  case makesMissingPaths
+  case makesMissingVolumes
+  case doesNotWaitForWriters
+}
