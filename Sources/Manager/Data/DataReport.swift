@@ -69,7 +69,10 @@ struct DataReport {
       if isShown { findings.append(finding) }
     }
     let isAnyNew = findings.contains { $0.kind == .dataNew }
-    return findings + leftBehind(isAnyNew: isAnyNew) + renewals() + sharing()
+    let left = leftBehind(isAnyNew: isAnyNew).filter { finding in
+      !known.contains { $0.kind == finding.kind && $0.object == finding.object && $0.node == finding.node }
+    }
+    return findings + left + renewals() + sharing()
   }
 
   private func renewals() -> [Finding] {

@@ -111,7 +111,9 @@ struct PathPlacement {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
       }
-      if own.isEmpty, claimant.slot <= 1 { findings += doubts(about: record, of: claimant, in: transaction.view) }
+      if own.isEmpty {
+        findings += doubts(about: record, of: claimant, in: transaction).filter { !findings.contains($0) }
+      }
     }
     return findings
   }
@@ -188,21 +190,39 @@ struct PathPlacement {
   }
 
   /// Why a path that was just placed may be on the wrong node.
-  private func doubts(about record: ClusterVolume, of claimant: Claimant, in view: StoreView) -> [Finding] {
-    let name = claimant.spec.name
+  private func doubts(about record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction) -> [Finding]
+  {
+    let view = transaction.view
+    let spec = claimant.spec
     let isCandidate = { (node: NodeID) in
-      node != record.nodeID && claimant.spec.allows(node, in: view) && !plan.abandoned.contains(node)
+      node != record.nodeID && spec.allows(node, in: view) && !plan.abandoned.contains(node)
     }
+    // The claims that this deploy has dropped are still in the base.
+    let excluded = PathRecords(transaction.base.volumes).overlapping(record.path).filter { other in
+      other.hasData && other.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
+        && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
+    }
+    let findings = excluded.map { other in
+      let text = "\(other.placeText) is left behind; \(spec.name) may not run there, and gets \(record.placeText)"
+      return other.finding(.dataLeftBehind, "\(text); to get it back, mount it on that node again")
+    }
+    // A restored store may have forgotten which slot had which node.
+    let wasRestored = view.cluster?.restoration != nil
+    guard claimant.slot <= 1 || wasRestored else { return findings }
     let advice = "if the data is there, run: warren volume release \(record.id)"
-    let filled = survey.nodes(where: record.path, is: .hasContent).filter(isCandidate)
-    let isAlone = claimant.slot == 0 || claimant.spec.mode.replicas ?? 1 <= 1
-    if let other = filled.first, isAlone, !record.hasData || record.bindings == 0 {
-      let text = "\(name) gets \(record.placeText), but node \(other) has files in that path too; \(advice)"
-      return [record.finding(.dataLeftBehind, text)]
+    let filled = survey.nodes(where: record.path, is: .hasContent).filter {
+      isCandidate($0) || wasRestored && $0 != record.nodeID
     }
-    guard !record.hasData, let other = survey.silent.filter(isCandidate).min() else { return [] }
-    let text = "\(name) gets a new \(record.placeText); node \(other) could not be asked for that path; \(advice)"
-    return [record.finding(.dataLeftBehind, text)]
+    let silent = survey.silent.filter { isCandidate($0) || wasRestored && $0 != record.nodeID }.sorted()
+    let isAlone = claimant.slot == 0 || spec.mode.replicas ?? 1 <= 1
+    var reasons: [String] = []
+    if wasRestored || isAlone && (!record.hasData || record.bindings == 0) {
+      reasons += filled.map { "node \($0) has files in that path too" }
+    }
+    if wasRestored || !record.hasData { reasons += silent.map { "node \($0) could not be asked for that path" } }
+    if reasons.isEmpty { return findings }
+    let text = "\(spec.name) gets \(record.placeText), but \(reasons.prefix(5).joined(separator: ", and ")); \(advice)"
+    return findings + [record.finding(.dataLeftBehind, text)]
   }
 
   /// The services that have to be on one node with this one, and itself.

@@ -1,0 +1,29 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+/// Which node a path is on, in the cases that the model has found.
+@Suite struct PathPlacementTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  @Test func aConstraintThatExcludesTheDataOfADeletedStackIsWarnedOf() throws {
+    let db = DataService("db", .path("/srv/db"))
+    try cluster.up(DataFile(db), from: .on(1))
+    try cluster.down()
+    let findings = try cluster.up(DataFile(db, machine: 2))
+    #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1 is left behind"))
+  }
+
+  @Test func replicasThatARestoredStoreHasForgottenAreWarnedOf() throws {
+    let file = DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil)
+    cluster.backUp()
+    try cluster.up(file, from: .on(2))
+    try cluster.restore()
+    let findings = try cluster.up(file, from: .on(1))
+    #expect(findings.text(.dataLeftBehind).contains("has files in that path too"))
+  }
+}
