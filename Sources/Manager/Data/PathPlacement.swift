@@ -169,16 +169,25 @@ struct PathPlacement {
   /// Where any service has had the path, or a node has content in it.
   private func knownNodes(of path: String, for claimant: Claimant, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: claimant, in: view) { $0.hasData && path.isWithin($0.path) }
+    let records = PathRecords(view.volumes)
     let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))
     let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
-    return recorded + noted + preferringLocal(filled)
+    // A record of a directory above it says little, if another node has the path itself.
+    let likely = recorded.filter {
+      survey.state(of: path, on: $0) != .missing || records[path].map(\.nodeID).contains($0)
+    }
+    return likely + noted + preferringLocal(filled) + recorded
   }
 
-  /// Those with this very path first, and of them the one that was used last.
+  /// Those with this very path first, then those of the same slot, and of them the one that was used last.
   private func recordedNodes(
     of path: String, for claimant: Claimant, in view: StoreView, where counts: (ClusterVolume) -> Bool
   ) -> [NodeID] {
-    let rank = { (record: ClusterVolume) in (record.path == path ? 1 : 0, record.usedAt ?? .epoch, record.id) }
+    func rank(_ record: ClusterVolume) -> (Int, Int, Timestamp, NodeID) {
+      let users = record.lastUsers.filter { $0.stack == claimant.spec.stack ?? "" }
+      let isOfSlot = users.contains { $0.slot == claimant.firstSlot || $0.slot == 0 && claimant.slot <= 1 }
+      return (record.path == path ? 1 : 0, isOfSlot ? 1 : 0, record.usedAt ?? .epoch, record.nodeID ?? "")
+    }
     let records = PathRecords(view.volumes).overlapping(path).filter(counts).sorted { rank($0) > rank($1) }
     return records.compactMap(\.nodeID).filter(usableNodes(for: claimant, path, in: view))
   }

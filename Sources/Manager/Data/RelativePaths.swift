@@ -107,7 +107,7 @@ struct RelativePaths {
   /// The record of the path itself, else of the nearest one above it.
   private func find(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
     let records = view.volumes.filter { $0.origin?.project == use.origin.project }.sorted {
-      ($0.isPath ? 0 : 1, $0.name, $0.id) < ($1.isPath ? 0 : 1, $1.name, $1.id)
+      ($0.isPath ? 0 : 1, $0.name, $0.nodeID ?? "") < ($1.isPath ? 0 : 1, $1.name, $1.nodeID ?? "")
     }
     if let exact = records.first(where: { $0.origin == use.origin }) { return (exact, "") }
     let above = records.compactMap { record in
@@ -140,7 +140,9 @@ struct RelativePaths {
       return tail.isEmpty || !origin.path.isEmpty ? isMounted : record.path.ends(with: tail)
     }
     return candidates.min {
-      ($0.path == mounted ? 0 : 1, $0.path.count, $0.id) < ($1.path == mounted ? 0 : 1, $1.path.count, $1.id)
+      ($0.path == mounted ? 0 : 1, $0.path.count, $0.placeText) < (
+        $1.path == mounted ? 0 : 1, $1.path.count, $1.placeText
+      )
     }
   }
 

@@ -26,4 +26,16 @@ import Testing
     let findings = try cluster.up(file, from: .on(1))
     #expect(findings.text(.dataLeftBehind).contains("has files in that path too"))
   }
+
+  @Test func theSlotsOfARenamedServiceKeepTheirDirectories() throws {
+    var db = DataService("db", .path("/srv/db"))
+    db.spreads = true
+    try cluster.up(DataFile(db), from: .on(1))
+    db.replicas = 2
+    try cluster.up(DataFile(db))
+    let data = cluster.data(of: "shop_db")
+    db.name = "store"
+    try cluster.up(DataFile(db), prunes: true)
+    #expect(cluster.data(of: "shop_store") == data)
+  }
 }
