@@ -132,6 +132,11 @@ struct PathPlacement {
         user.stack == service.spec.stack || services.contains { $0.spec.name == user.service }
       }
     }
+    // A volume that all slots use holds them together, also before it has a node.
+    let common = Set(service.volumeNames(ofSlot: 1)).intersection(service.volumeNames(ofSlot: 2))
+    if claimant.slot > 1, common.contains(where: { view.volume(named: $0)?.options.isShared != true }) {
+      return home ?? resolver.home(of: service, slot: 1).node
+    }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return home ?? pin ?? ofStack.first ?? knownNodes(of: path, for: claimant, in: view).first }
     if let first = ofStack.first { return ofStack.first { $0 == home ?? pin } ?? first }

@@ -38,4 +38,10 @@ import Testing
     try cluster.up(DataFile(db), prunes: true)
     #expect(cluster.data(of: "shop_store") == data)
   }
+
+  @Test func replicasWithANewVolumeStayTogetherThoughSeveralNodesHaveTheirPath() throws {
+    for machine in cluster.machines { cluster.judge.write("/srv/db", on: machine) }
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"), replicas: 2), stack: nil))
+    #expect(cluster.nodes(of: "db") == ["n1", "n1"])
+  }
 }
