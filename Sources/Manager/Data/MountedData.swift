@@ -91,9 +91,6 @@ extension ClusterVolume {
 }
 
 extension ServiceSpec {
-  /// The stack, or the named project of `apply`, whose Compose file it is from.
-  var project: String? { stack ?? labels[Self.projectLabel] }
-
   /// Whether its constraints allow the node. Of a removed node only the id is known.
   func allows(_ id: NodeID, in view: StoreView) -> Bool {
     let node = view.node(id)

@@ -41,14 +41,8 @@ struct PathPlacement {
     return findings
   }
 
-  /// The replicas of a Compose service share their paths, as under Compose, unless the file asks for several nodes.
   private static func claimants(of service: ClusterService) -> [Claimant] {
-    let task = service.spec.task
-    let spreads =
-      task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
-      || task.ports.contains { !$0.isMesh } || task.namedVolumes.contains { $0.source.contains("{") }
-    let isShared = service.spec.project != nil && !spreads && task.pinsSlots
-    if isShared { return [Claimant(service: service, slot: 0)] }
+    if service.spec.sharesPaths { return [Claimant(service: service, slot: 0)] }
     return (1...max(service.spec.mode.replicas ?? 1, 1)).map { Claimant(service: service, slot: $0) }
   }
 

@@ -70,3 +70,16 @@ extension ClusterVolume.User {
     (slot == nil || self.slot == slot) && service.lowercased() == name.lowercased()
   }
 }
+
+extension ServiceSpec {
+  /// The stack, or the named project of `apply`, whose Compose file it is from.
+  package var project: String? { stack ?? labels[Self.projectLabel] }
+
+  /// The replicas of a Compose service share their paths, as under Compose, unless the file asks for several nodes.
+  package var sharesPaths: Bool {
+    let spreads =
+      task.pin || task.placement.maxPerNode > 0 || !task.placement.spread.isEmpty
+      || task.ports.contains { !$0.isMesh } || task.namedVolumes.contains { $0.source.contains("{") }
+    return project != nil && !spreads && task.pinsSlots
+  }
+}

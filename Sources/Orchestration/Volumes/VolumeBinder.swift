@@ -79,7 +79,10 @@ package struct VolumeBinder {
     var anchors: [ClusterVolume] = []
     for mount in task.spec.container.mounts {
       let claims = claims(of: task, for: mount)
-      guard let first = claims.first else { continue }
+      guard let first = claims.first else {
+        demand.preferred = nodeOfStack(for: mount, of: task) ?? demand.preferred
+        continue
+      }
       if !mount.createsSource {
         demand.preferred = demand.preferred ?? first.nodeID
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
@@ -94,6 +97,14 @@ package struct VolumeBinder {
     if demand.home == .anywhere, !names.isEmpty { followTies(of: names, &demand) }
     demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
     return demand
+  }
+
+  /// A deploy leaves a path without a claim when no node fits. Its writers then follow the first that is placed.
+  private func nodeOfStack(for mount: Mount, of task: ClusterTask) -> NodeID? {
+    guard let path = mount.dataPath, !mount.readOnly, let spec = service(task.serviceID)?.spec,
+      spec.sharesPaths || task.slot == 1
+    else { return nil }
+    return paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == spec.stack } }?.nodeID
   }
 
   /// A task that shares this one's network can only follow it to where its own data is.
@@ -192,7 +203,8 @@ package struct VolumeBinder {
         $0.nodeID == node && $0.path == path
       }
       var record = existing ?? ClusterVolume(id: newID(), path: path, on: node)
-      if !record.hasUser(task.serviceName, slot: 0) { record.addUser(user(task, slot: task.slot)) }
+      let isShared = claims.isEmpty && service(task.serviceID)?.spec.sharesPaths == true
+      if !record.hasUser(task.serviceName, slot: 0) { record.addUser(user(task, slot: isShared ? 0 : task.slot)) }
       let pins = mount.createsSource && claims.allSatisfy { $0.nodeID == node }
       bound.append(Bound(volume: record, target: mount.target, pins: pins))
       guard claimed == nil, task.slot > 0, var old = claims.first, let home = old.nodeID else { continue }

@@ -44,4 +44,12 @@ import Testing
     try cluster.up(DataFile(DataService("db", .path("/srv/db"), .volume("data"), replicas: 2), stack: nil))
     #expect(cluster.nodes(of: "db") == ["n1", "n1"])
   }
+
+  @Test func writersThatAreDeployedWhileNoNodeFitsShareTheirPath() throws {
+    for number in 1...2 { try cluster.cutOff(number) }
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"), replicas: 2), DataService("job", .path("/srv/db"))))
+    for number in 1...2 { try cluster.reconnect(number) }
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n1", "n1", "n1"])
+  }
 }
