@@ -220,7 +220,16 @@ struct RelativePaths {
 
   private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
     let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
-    return spec.allows(node, in: view) && homes.allSatisfy { $0 == node }
+    let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
+    let absolute = spec.task.writableBinds.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
+    let records = PathRecords(view.volumes)
+    let hasItsPaths = absolute.allSatisfy { path in
+      let own = records.overlapping(path).filter { record in
+        record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack }
+      }
+      return own.isEmpty || own.contains { $0.nodeID == node }
+    }
+    return spec.allows(node, in: view) && homes.allSatisfy { $0 == node } && hasItsPaths
   }
 
   private mutating func rewrite(_ use: Use, as record: ClusterVolume, subpath: String, in spec: inout ServiceSpec) {

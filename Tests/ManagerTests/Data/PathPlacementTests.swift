@@ -52,4 +52,10 @@ import Testing
     try cluster.settle()
     #expect(cluster.nodes(of: "shop_db") + cluster.nodes(of: "shop_job") == ["n1", "n1", "n1"])
   }
+
+  @Test func aNewRelativePathDoesNotTakeAServiceFromItsAbsoluteOne() throws {
+    try cluster.up(DataFile(DataService("web", .path("/srv/www"))), from: .on(1))
+    try cluster.up(DataFile(DataService("job", .path("/srv/www"), .path("./data"))), from: .on(2), prunes: true)
+    #expect(cluster.nodes(of: "shop_job") == ["n1"])
+  }
 }
