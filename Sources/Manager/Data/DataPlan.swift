@@ -32,6 +32,7 @@ package struct DataPlan: Sendable {
     }
     let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
     if !mounts, transaction.view.volumes.isEmpty, survey.nodes.isEmpty { return [] }
+    try requireVolumes(of: ids, in: transaction.view)
     var findings = try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
     findings += try PathPlacement(plan: self).claimPaths(of: ids, in: &transaction)
     findings += try remakeMissingPaths(of: ids, in: &transaction)
@@ -41,6 +42,18 @@ package struct DataPlan: Sendable {
     findings += report.findings(except: findings)
     let warnings = findings.filter { $0.severity == .warning }
     return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
+  }
+
+  /// An older template may mount the copy of a relative path that has become a directory on a node since.
+  private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
+    for spec in ids.compactMap(view.service).map(\.spec) {
+      guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(spec.name) mounts \(record.name) as a volume, but that is now \(record.placeText); "
+          + "nothing was changed; deploy its Compose file again")
+    }
   }
 
   private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {

@@ -151,6 +151,7 @@ struct RelativePaths {
     guard record.isPath else {
       let isUnused = !record.hasData && record.bindings == 0 && plan.survey.copy(of: record) == nil
       return isUnused && plan.localNode != nil && view.volume(record.id)?.meta.version != 0
+        && view.volumeUsers()[record.id] == nil
     }
     if record.nodeID == plan.localNode, record.path == use.source { return false }
     // The checkout has been moved, with the data in it.

@@ -29,6 +29,8 @@ package struct VolumeBinder {
   /// By the lower-case name of their service, which may have been deleted and created again.
   private var anonymous: [String: [ClusterVolume]] = [:]
   private var paths = PathRecords([])
+  /// In lower case.
+  private var pathNames: Set<String> = []
   /// By the lower-case name of the service whose network they share.
   private var sidecars: [String: [ClusterService]] = [:]
   private var recordsPaths = false
@@ -47,6 +49,7 @@ package struct VolumeBinder {
       anonymous[owner.serviceName.lowercased(), default: []].append(volume)
     }
     paths = PathRecords(transaction.volumes)
+    pathNames = Set(transaction.volumes.filter(\.isPath).map { $0.name.lowercased() })
     for service in transaction.services where !service.spec.task.networkOf.isEmpty && !service.deleting {
       sidecars[service.spec.task.networkOf.lowercased(), default: []].append(service)
     }
@@ -136,6 +139,8 @@ package struct VolumeBinder {
     var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
       let name = volumeName(for: mount, of: task, on: node)
+      // Storing a second record of that name would fail the placement of every task.
+      if pathNames.contains(name.lowercased()) { return "volume \(name) is a path now; deploy its Compose file again" }
       var volume = bound.first { $0.volume.name == name }?.volume ?? volume(named: name, for: task)
       if let lock = Self.lock(volume) { return lock }
       if let other = volume.nodeID, other != node.id { return "volume \(volume.name) is on node \(other)" }

@@ -58,4 +58,21 @@ import Testing
     try cluster.up(DataFile(DataService("job", .path("/srv/www"), .path("./data"))), from: .on(2), prunes: true)
     #expect(cluster.nodes(of: "shop_job") == ["n1"])
   }
+
+  @Test func aRollbackToACopyThatHasBecomeAPathIsRefused() throws {
+    try cluster.up(DataFile(DataService("db", .path("./data"))))
+    try cluster.up(DataFile(DataService("db", .anonymous)))
+    try cluster.delete(volume: cluster.volume("./data"))
+    try cluster.up(DataFile(DataService("db", .path("./data")), DataService("job", .path("./data"))), from: .on(1))
+    var service = try cluster.find("shop_db")
+    try service.rollBack(to: 1, at: cluster.now)
+    let plan = DataPlan(survey: DataSurvey(), now: cluster.now)
+    let refusal = try cluster.refusal {
+      try cluster.update { transaction in
+        try transaction.put(service)
+        _ = try plan.apply(to: [service.id], in: &transaction)
+      }
+    }
+    #expect(refusal.contains("as a volume, but that is now /home/a/shop/data on node n1"))
+  }
 }
