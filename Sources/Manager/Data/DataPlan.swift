@@ -117,10 +117,18 @@ extension DataPlan {
     for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
       service.pins = service.pins.filter { $0.value != record.nodeID }
       try transaction.put(service)
+      // Its other paths there would hold it on that node.
+      for var other in transaction.view.volumes where other.isPath && other.nodeID == record.nodeID {
+        guard other.origin == nil, service.spec.mode != .global else { continue }
+        other.removeUser(service.spec.name)
+        try transaction.put(other)
+      }
       ids.append(service.id)
     }
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
-    return try plan.apply(to: ids, in: &transaction).filter { $0.kind != .dataKept }
+    let findings = try plan.apply(to: ids, in: &transaction)
+    for service in ids.compactMap(transaction.view.service) { try transaction.view.checkVolumes(of: service) }
+    return findings.filter { $0.kind != .dataKept }
   }
 }

@@ -75,4 +75,13 @@ import Testing
     }
     #expect(refusal.contains("as a volume, but that is now /home/a/shop/data on node n1"))
   }
+
+  @Test func aReleaseFreesAServiceThatHasTwoPathsOnALostNode() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"), .path("/srv/www"))), from: .on(1))
+    try cluster.cutOff(1)
+    let findings = try cluster.release(cluster.volume("/srv/db"))
+    try cluster.settle()
+    #expect(findings.text(.dataLeftBehind).contains("/srv/www on node n1 is left behind"))
+    #expect(try cluster.task(of: "shop_db").nodeID == "n2")
+  }
 }
