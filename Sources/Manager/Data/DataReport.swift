@@ -89,6 +89,9 @@ struct DataReport {
     let record = data.record
     let start = "\(data.mountText) is \(record.placeText)"
     if !record.options.isEmpty {
+      if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {
+        return record.finding(.dataMissing, "\(start), \(problem); its task waits")
+      }
       return record.finding(.dataKept, "\(start), a mount of type \(record.options.type)")
     }
     guard record.hasData else {

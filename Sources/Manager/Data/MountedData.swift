@@ -48,7 +48,8 @@ struct MountResolver {
       if case .node(let home, _) = home(of: service, slot: owner.slot), home != volume.nodeID { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
-    return found
+    // A global service has no task on a removed node.
+    return found.filter { spec.mode != .global || $0.record.nodeID.map { view.node($0) != nil } != false }
   }
 
   func home(of service: ClusterService, slot: Int) -> VolumeHome {

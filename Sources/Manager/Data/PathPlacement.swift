@@ -23,10 +23,11 @@ struct PathPlacement {
 
   func claimPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
+    var findings: [Finding] = []
+    for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
     for service in services { try placeBindVolumes(of: service, in: &transaction) }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
-    var findings: [Finding] = []
-    for service in users { findings += try reviewClaims(of: service, in: &transaction) }
+    for service in users { try reviewClaims(of: service, in: &transaction) }
     let view = transaction.view
     let resolver = MountResolver(view)
     // Those whose node is given go first, so that the others can follow them.
@@ -59,23 +60,43 @@ struct PathPlacement {
     }
   }
 
-  /// Follows a machine that has another name now, and drops the claims that the service can no longer use.
-  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
-    let name = service.spec.name
+  /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
+  private func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let spec = service.spec
     let records = PathRecords(transaction.view.volumes)
-    let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
-    let isSpread = Self.claimants(of: service).first?.slot != 0
+    let paths = spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
+    let devices = spec.task.namedVolumes.compactMap { transaction.view.volume(named: $0.source) }
     var findings: [Finding] = []
+    for id in (paths + devices.filter { $0.hostPath != nil }).map(\.id) {
+      let view = transaction.view
+      guard var record = view.volume(id), let node = record.nodeID, view.node(node) == nil else { continue }
+      if let new = survey.successor(
+        of: record, in: view, where: { record.hasUser(spec.name) && spec.allows($0, in: view) })
+      {
+        findings.append(try transaction.relocate(record, to: new, now: plan.now))
+      } else if !record.hasData, record.origin == nil {
+        try transaction.unpin(record.lastUsers.map(\.service), from: node)
+        record.nodeID = nil
+        if record.isPath { try transaction.remove(record) } else { try transaction.put(record) }
+      }
+    }
+    return findings
+  }
+
+  /// Drops the claims that the service can no longer use.
+  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    let name = service.spec.name
+    let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
+    let isSpread = !service.spec.sharesPaths
+    let records = PathRecords(transaction.view.volumes)
     for var record in paths.sorted().flatMap({ records[$0] }) where record.hasUser(name) {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
-      if let new = survey.successor(of: record, in: view, where: { service.spec.allows($0, in: view) }) {
-        findings.append(try transaction.relocate(record, to: new, now: plan.now))
-        continue
-      }
       if !service.spec.allows(node, in: view) {
         // A constraint that is mistyped in a running service must not start it empty.
-        if record.hasData, service.pins.values.contains(node) { continue }
+        if record.hasData, view.service(service.id)?.pins.values.contains(node) == true { continue }
         record.removeUser(name)
         try transaction.unpin([name], from: node)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
@@ -84,7 +105,6 @@ struct PathPlacement {
       }
       try transaction.put(record)
     }
-    return findings
   }
 
   private func claimWrittenPaths(

@@ -116,10 +116,12 @@ struct RecordRepair {
 extension DataSurvey {
   /// The node that has the path of a record whose own node was removed: the same machine under another name.
   func successor(of record: ClusterVolume, in view: StoreView, where isAllowed: (NodeID) -> Bool) -> NodeID? {
-    guard let old = record.nodeID, view.node(old) == nil else { return nil }
+    guard let path = record.hostPath, let old = record.nodeID, view.node(old) == nil else { return nil }
     let taken = Set(PathRecords(view.volumes)[record.path].compactMap(\.nodeID))
-    let noted = copies { $0.dataID == record.dataID }.map(\.node)
-    let filled = nodes(where: record.path, is: .hasContent).filter { !taken.contains($0) && isAllowed($0) }
-    return filled.first(where: noted.contains) ?? (filled.count == 1 ? filled.first : nil)
+    let ofOld = Set(view.volumes.filter { $0.nodeID == old }.map(\.dataID))
+    let noted = (copies { $0.dataID == record.dataID } + copies { ofOld.contains($0.dataID) }).map(\.node)
+    let filled = nodes(where: path, is: .hasContent)
+    let possible = filled.filter { !taken.contains($0) && isAllowed($0) }
+    return noted.first(where: filled.contains) ?? (possible.count == 1 && silent.isEmpty ? possible.first : nil)
   }
 }

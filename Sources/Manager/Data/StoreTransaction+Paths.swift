@@ -25,6 +25,13 @@ extension StoreTransaction {
     if let old = record.nodeID { try unpin(record.lastUsers.map(\.service), from: old) }
     var moved = record
     moved.nodeID = node
+    // Another service may have mounted the path under the node's new name already.
+    if var twin = PathRecords(view.volumes)[record.path].first(where: { $0.nodeID == node && $0.name == record.name }) {
+      for user in record.lastUsers { twin.addUser(user) }
+      twin.hasData = true
+      try remove(record)
+      moved = twin
+    }
     try put(moved)
     return moved.finding(
       .dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")

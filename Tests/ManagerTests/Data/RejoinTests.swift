@@ -1,0 +1,41 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+/// A machine joins again under another name.
+@Suite struct RejoinTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  @Test func aDeployFollowsAPathThatAnotherServiceHasMountedUnderTheNewName() throws {
+    let file = DataFile(DataService("db", .path("/srv/db")))
+    try cluster.up(file, from: .on(1))
+    let data = cluster.data(of: "shop_db")
+    try cluster.up(DataFile(DataService("agent", .path("/srv/db"), replicas: nil), stack: nil))
+    try cluster.rejoin(1)
+    try cluster.settle()
+    try cluster.up(file)
+    #expect(cluster.data(of: "shop_db") == data)
+  }
+
+  @Test func aPathWithoutDataDoesNotWaitForARemovedNode() throws {
+    let file = DataFile(DataService("db", .path("/srv/db")))
+    try cluster.deploy(file, from: .on(1))
+    try cluster.rejoin(1)
+    try cluster.up(file)
+    #expect(cluster.nodes(of: "shop_db").count == 1)
+  }
+
+  @Test func aDeployFollowsTheDeviceOfABindVolume() throws {
+    cluster.machine(2).disk.remove(DataMount.device)
+    cluster.judge.noteLoss(of: Array(cluster.judge.live))
+    let file = DataFile(DataService("db", .bindVolume("device")))
+    try cluster.up(file)
+    try cluster.rejoin(1)
+    try cluster.up(file)
+    #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
+  }
+}
