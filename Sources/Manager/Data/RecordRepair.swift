@@ -38,8 +38,9 @@ struct RecordRepair {
     let resolver = MountResolver(transaction.view)
     var findings: [Finding] = []
     for service in ids.compactMap(transaction.view.service) {
-      for data in resolver.data(of: service) where !data.record.isPath {
-        var record = transaction.view.volume(named: data.record.name) ?? data.record
+      let mounted = resolver.data(of: service).map(\.record).filter { !$0.isPath }
+      for known in mounted + volumesOfFurtherNodes(of: service) {
+        var record = transaction.view.volume(named: known.name) ?? known
         if record.id.rawValue.isEmpty {
           record = ClusterVolume(id: .random(), name: record.name)
           record.labels[ServiceSpec.stackLabel] = service.spec.stack
@@ -49,6 +50,15 @@ struct RecordRepair {
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
     }
     return findings
+  }
+
+  /// Only their names: on all nodes but its first, a global service has a volume `NAME@NODE`.
+  private func volumesOfFurtherNodes(of service: ClusterService) -> [ClusterVolume] {
+    guard service.spec.mode == .global else { return [] }
+    return service.volumeNames(ofSlot: 0).flatMap { name in
+      survey.copies { $0.name.lowercased().hasPrefix("\(name)@") }
+        .filter { $0.copy.name.hasSuffix("@\($0.node)") }.map { ClusterVolume(id: "", name: $0.copy.name) }
+    }
   }
 
   /// - Parameter record: it is stored only if a node has its data.

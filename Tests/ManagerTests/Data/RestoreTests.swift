@@ -1,0 +1,22 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+/// The store is older than the disks.
+@Suite struct RestoreTests {
+  let cluster: DataCluster
+
+  init() throws { cluster = try DataCluster() }
+
+  @Test func aGlobalServiceFindsItsVolumeOnEveryNode() throws {
+    let file = DataFile(DataService("agent", .volume("state"), replicas: nil))
+    cluster.backUp()
+    try cluster.up(file)
+    let data = cluster.data(of: "shop_agent")
+    try cluster.restore()
+    try cluster.up(file)
+    #expect(cluster.data(of: "shop_agent") == data)
+  }
+}
