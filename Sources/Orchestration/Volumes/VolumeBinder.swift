@@ -35,6 +35,8 @@ package struct VolumeBinder {
   private var sidecars: [String: [ClusterService]] = [:]
   private var recordsPaths = false
   private var isVerifying = false
+  /// While it verifies: the images that are known to have no `VOLUME`.
+  private var plainImages: Set<String> = []
   private var ties: VolumeTies?
   private var writers: DepartingWriters?
   private let makeTies: () -> VolumeTies
@@ -55,6 +57,9 @@ package struct VolumeBinder {
     }
     recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
     isVerifying = transaction.isVerifyingData
+    for task in transaction.tasks where isVerifying && task.status.state == .running {
+      if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
+    }
     makeTies = { VolumeTies(services: transaction.services, volumes: transaction.volumes) }
     makeWriters = { DepartingWriters(transaction.tasks, service: transaction.service) }
     service = transaction.service
@@ -75,7 +80,8 @@ package struct VolumeBinder {
     let named = names.compactMap { volumes[$0] }
     let earlier = anonymousVolumes(of: task)
     var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
-    if isVerifying, !earlier.isEmpty || task.spec.container.mounts.contains(where: { $0.kind == .volume }) {
+    let hasVolumes = !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume }
+    if isVerifying, hasVolumes || !plainImages.contains(task.spec.container.image) {
       demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
     }
     guard task.slot > 0 else { return demand }

@@ -19,4 +19,13 @@ import Testing
     try cluster.up(file)
     #expect(cluster.data(of: "shop_agent") == data)
   }
+
+  @Test func aServiceThatHadNotStartedAtTheBackupKeepsTheVolumeOfItsImage() throws {
+    try cluster.deploy(DataFile(DataService("db", .path("/srv/db"), image: "db:1")))
+    cluster.backUp()
+    try cluster.settle()
+    let data = cluster.data(of: "shop_db")
+    try cluster.restore()
+    #expect(cluster.data(of: "shop_db") == data)
+  }
 }
