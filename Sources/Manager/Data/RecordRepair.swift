@@ -47,6 +47,7 @@ struct RecordRepair {
         }
         findings += try repair(record, in: &transaction)
       }
+      if occasion == .restore { findings += try followFailbacks(of: service, in: &transaction) }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
     }
     return findings
@@ -94,6 +95,28 @@ struct RecordRepair {
     return wasRestored && (survey.lacks(record) ? found.usedAt >= recorded : found.usedAt > recorded)
   }
 
+  private func lastUse(of record: ClusterVolume) -> Timestamp {
+    max(record.usedAt ?? .epoch, survey.copy(of: record)?.usedAt ?? .epoch)
+  }
+
+  /// A slot may have returned to an earlier anonymous volume after the store's state.
+  private func followFailbacks(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let own = transaction.view.volumes.filter { $0.owner?.isOf(service) == true && $0.owner?.isRenewed == false }
+    var findings: [Finding] = []
+    for var record in own.sorted(by: { $0.name < $1.name }) {
+      guard let owner = record.owner, owner.isSuperseded, let node = record.nodeID, !survey.lacks(record),
+        own.allSatisfy({
+          $0.id == record.id || $0.owner?.isSameMount(as: owner) == false || lastUse(of: $0) < lastUse(of: record)
+        })
+      else { continue }
+      record.owner?.isSuperseded = false
+      try transaction.makeCurrent(record, data: record.dataID, on: node, now: now)
+      let text = "node \(node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
+      findings.append(record.finding(.dataFound, text))
+    }
+    return findings
+  }
+
   /// Records the anonymous volumes that the service's slots got after the store's state, and makes them current.
   private func adoptAnonymousVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws
     -> [Finding]
@@ -108,7 +131,7 @@ struct RecordRepair {
         $0.owner?.isCurrent == true && $0.owner?.isSameMount(as: owner) == true
           && (owner.slot > 0 || $0.nodeID == found.node)
       }
-      guard rivals.allSatisfy({ $0.usedAt ?? .epoch < found.usedAt }) else { continue }
+      guard rivals.allSatisfy({ lastUse(of: $0) < found.usedAt }) else { continue }
       var record = ClusterVolume(id: .random(), name: found.copy.name)
       record.owner = .init(
         serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)

@@ -28,4 +28,18 @@ import Testing
     try cluster.restore()
     #expect(cluster.data(of: "shop_db") == data)
   }
+
+  @Test(arguments: [0, 1]) func theAnonymousVolumeThatWasMountedLastIsUsed(failoversBeforeBackup: Int) throws {
+    try cluster.up(DataFile(DataService("db", .anonymous)))
+    for (failovers, node) in [1, 2].enumerated() {
+      if failovers == failoversBeforeBackup { cluster.backUp() }
+      try cluster.cutOff(node)
+      try cluster.settle()
+      try cluster.reconnect(node)
+      try cluster.settle()
+    }
+    let data = cluster.data(of: "shop_db")
+    try cluster.restore()
+    #expect(cluster.data(of: "shop_db") == data)
+  }
 }
