@@ -72,7 +72,22 @@ struct DataReport {
     let left = leftBehind(isAnyNew: isAnyNew).filter { finding in
       !known.contains { $0.kind == finding.kind && $0.object == finding.object && $0.node == finding.node }
     }
-    return findings + left + renewals() + sharing()
+    return findings + left + renewals() + sharing() + unasked(isAnyNew: isAnyNew)
+  }
+
+  /// A restored store does not know all data, so what looks new may be on a node that is silent.
+  private func unasked(isAnyNew: Bool) -> [Finding] {
+    guard view.cluster?.restoration != nil else { return [] }
+    let grown = services.first { service in
+      guard let old = base.service(service.id) else { return true }
+      return old.revision != service.revision || old.spec.mode.replicas ?? 0 < service.spec.mode.replicas ?? 0
+    }
+    guard let service = grown ?? (isAnyNew ? services.first : nil) else { return [] }
+    return survey.silent.sorted().map { node in
+      let text = "node \(node) could not be asked for data that is newer than the restored backup"
+      let advice = "when it is back, look for unknown volumes in 'warren volume list'"
+      return Finding(.dataMissing, ObjectName(.service, service.spec.name), on: node, text: "\(text); \(advice)")
+    }
   }
 
   private func renewals() -> [Finding] {

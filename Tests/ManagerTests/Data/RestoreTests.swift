@@ -42,4 +42,13 @@ import Testing
     try cluster.restore()
     #expect(cluster.data(of: "shop_db") == data)
   }
+
+  @Test func aDeployWarnsOfANodeThatMayHaveNewerData() throws {
+    let file = DataFile(DataService("db", .volume("data")))
+    cluster.backUp()
+    try cluster.up(file)
+    try cluster.restore()
+    try cluster.cutOff(1)
+    #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
+  }
 }
