@@ -35,8 +35,10 @@ struct DataReport {
   /// - Throws: `failedPrecondition` when two tasks would write to one directory, and nothing asked for both.
   func requireOneWriter() throws(WarrenError) {
     for (own, other) in newSharing() {
-      guard let orphan = orphans.first(where: { $0.spec.name == other.service }),
-        view.tasks(ofService: orphan.id).contains(where: { $0.desiredState == .running && !$0.status.state.isTerminal })
+      guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
+      // One that has no task yet will get one.
+      let tasks = view.tasks(ofService: orphan.id).filter { $0.desiredState == .running }
+      guard tasks.isEmpty ? orphan.spec.mode.replicas != 0 : tasks.contains(where: { !$0.status.state.isTerminal })
       else { continue }
       throw WarrenError(
         .failedPrecondition,
@@ -178,20 +180,35 @@ struct DataReport {
 
   /// The writes that this change adds to data which an undeclared service writes to.
   private func newSharing() -> [(own: MountedData, other: MountedData)] {
-    let writers = others.filter { $0.isWritten && !$0.record.id.rawValue.isEmpty }
-    return after.filter(\.isWritten).flatMap { own in
-      let isNew = !before.contains { $0.service == own.service && $0.isWritten && $0.record.overlaps(own.record) }
-      return isNew ? writers.filter { $0.record.overlaps(own.record) }.map { (own, $0) } : []
+    let declared = Set(services.map(\.id))
+    let resolver = MountResolver(view)
+    let own = after.filter(\.isWritten) + services.flatMap(resolver.unplacedWrites)
+    if own.isEmpty { return [] }
+    let undeclared = view.services.filter { !declared.contains($0.id) && !$0.deleting }
+    let writers =
+      others.filter { $0.isWritten && !$0.record.id.rawValue.isEmpty }
+      + undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.unplacedWrites)
+    let earlier =
+      before.filter(\.isWritten) + declared.compactMap(base.service).flatMap(MountResolver(base).unplacedWrites)
+    return own.flatMap { own in
+      let met = writers.filter { other in
+        other.record.overlaps(own.record)
+          && !earlier.contains { $0.service == own.service && $0.record.overlaps(other.record) }
+      }
+      return met.map { (own, $0) }
     }
   }
 
   private func sharing() -> [Finding] {
     var seen: Set<String> = []
     return newSharing().compactMap { own, other in
-      guard seen.insert("\(own.service) \(other.service) \(own.record.id)").inserted else { return nil }
+      guard seen.insert("\(own.service) \(other.service) \(own.target)").inserted else { return nil }
       let stack = view.service(named: other.service)?.spec.stack.map { " of stack \($0)" } ?? ""
-      return own.record.finding(
-        .dataShared, "\(own.service) writes to \(own.record.placeText), and so does service \(other.service)\(stack)")
+      let text =
+        own.isCertain && other.isCertain
+        ? "\(own.service) writes to \(own.record.placeText), and so does service \(other.service)\(stack)"
+        : "\(own.service) and service \(other.service)\(stack) may both write to \(own.record.placeText)"
+      return own.record.finding(.dataShared, text)
     }
   }
 }

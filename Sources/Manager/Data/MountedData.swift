@@ -9,6 +9,8 @@ struct MountedData {
   /// Of a named volume that its first task will make, only the name.
   let record: ClusterVolume
   let isWritten: Bool
+  /// False for one of the nodes that the scheduler may choose.
+  var isCertain = true
 
   /// `/data of shop_db`.
   var mountText: String { "\(target) of \(service)" }
@@ -50,6 +52,26 @@ struct MountResolver {
     }
     // A global service has no task on a removed node.
     return found.filter { spec.mode != .global || $0.record.nodeID.map { view.node($0) != nil } != false }
+  }
+
+  /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.
+  func unplacedWrites(of service: ClusterService) -> [MountedData] {
+    let spec = service.spec
+    let slots = spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0
+    return spec.task.container.mounts.filter { !$0.readOnly }.flatMap { mount -> [MountedData] in
+      let volume = mount.kind == .volume ? view.volume(named: mount.source) : nil
+      guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
+      let isPlaced = slots.allSatisfy { slot in
+        slot > 0 && (mount.createsSource || volume != nil)
+          && records(of: mount, slot: slot, service).first?.nodeID != nil
+      }
+      if isPlaced { return [] }
+      let nodes = view.nodes.filter { $0.roles.contains(.worker) && spec.allows($0.id, in: view) }
+      return nodes.map(\.id).sorted().map { node in
+        let record = ClusterVolume(id: VolumeID("\(node):\(path)"), path: path, on: node)
+        return MountedData(service: spec.name, target: mount.target, record: record, isWritten: true, isCertain: false)
+      }
+    }
   }
 
   func home(of service: ClusterService, slot: Int) -> VolumeHome {
