@@ -48,6 +48,7 @@ struct MountResolver {
         continue
       }
       if case .node(let home, _) = home(of: service, slot: owner.slot), home != volume.nodeID { continue }
+      guard mayMount(owner.target, service) else { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
     // A global service has no task on a removed node.
@@ -80,6 +81,19 @@ struct MountResolver {
     let volumes = task.namedVolumes.flatMap { records(of: $0, slot: slot, service) }
     let anchors = paths.anchors(of: service.spec.name, slot: slot, task)
     return VolumeHome(of: task, volumes: volumes, paths: anchors, pin: service.pins[slot])
+  }
+
+  /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.
+  private func mayMount(_ target: String, _ service: ClusterService) -> Bool {
+    let container = service.spec.task.container
+    if container.mount(at: target) != nil { return true }
+    let ofImage = view.tasks(ofService: service.id).filter {
+      $0.spec.container.image == container.image && $0.status.hasMountedVolumes
+        && $0.spec.container.mount(at: target) == nil
+        && !$0.spec.container.covers(target)
+    }
+    if !ofImage.isEmpty { return ofImage.contains { $0.status.anonymousVolumes.contains(target) } }
+    return !service.revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
   }
 
   /// Where the slot has anonymous volumes.
