@@ -10,7 +10,7 @@ struct DataUpkeep: Sendable {
   let logger: Logger
 
   /// After a restore. A worker that has lost its managers tries again at least every 8 s.
-  static let nodeWait = Duration.seconds(12)
+  static let nodeWait = Duration.seconds(20)
   private static let retryDelay = Duration.seconds(1)
 
   private var store: ClusterStore { context.store }
@@ -52,11 +52,7 @@ struct DataUpkeep: Sendable {
 
   private func verify() async throws -> Bool {
     guard let cluster = store.view.cluster, cluster.verifiesData || cluster.restoration != nil else { return true }
-    if cluster.verifiesData {
-      for _ in 0..<Int(Self.nodeWait / OperationContext.pollInterval) where !areAllConnected {
-        try await context.pause()
-      }
-    }
+    if cluster.verifiesData { try await awaitWorkers() }
     let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
     let repair = RecordRepair(
       survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
@@ -69,8 +65,19 @@ struct DataUpkeep: Sendable {
     return true
   }
 
-  private var areAllConnected: Bool {
-    store.view.nodes.allSatisfy { !$0.roles.contains(.worker) || context.nodes.isConnected($0.id) }
+  /// Returns when all workers are connected, or none has come for a while. The first may take any time, since each
+  /// may have to be told the new manager's address, and nothing can start without one.
+  private func awaitWorkers() async throws {
+    var most = 0
+    var quiet = Duration.zero
+    while quiet < Self.nodeWait {
+      let workers = store.view.nodes.filter { $0.roles.contains(.worker) }
+      let connected = workers.count { context.nodes.isConnected($0.id) }
+      if connected == workers.count { return }
+      quiet = connected > most || connected == 0 ? .zero : quiet + OperationContext.pollInterval
+      most = max(most, connected)
+      try await context.pause()
+    }
   }
 
   /// The data goes first, so that a leader that is lost in between leaves only a record to remove.
