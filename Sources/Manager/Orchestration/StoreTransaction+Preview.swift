@@ -8,6 +8,8 @@ extension StoreTransaction {
   func previewPlacement(of ids: [ServiceID], now: Timestamp) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
     var scratch = StoreTransaction(base: view)
     try scratch.admitNodesToNetwork()
+    // What a deleted service's tasks hold, such as data that they write to, is free in a moment.
+    for task in view.tasks where view.service(task.serviceID)?.deleting == true { try scratch.remove(task) }
     for var service in ids.compactMap(view.service) where service.waitsToStart {
       service.waitsToStart = false
       service.spec.startsAfterCompletion = []

@@ -33,6 +33,7 @@ package struct VolumeBinder {
   private var pathNames: Set<String> = []
   /// By the lower-case name of the service whose network they share.
   private var sidecars: [String: [ClusterService]] = [:]
+  private var nodes = NodeDirectory([])
   private var recordsPaths = false
   private var isVerifying = false
   /// While it verifies: the images that are known to have no `VOLUME`.
@@ -56,6 +57,7 @@ package struct VolumeBinder {
       sidecars[service.spec.task.networkOf.lowercased(), default: []].append(service)
     }
     recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
+    nodes = NodeDirectory(transaction.nodes)
     isVerifying = transaction.isVerifyingData
     for task in transaction.tasks where isVerifying && task.status.state == .running {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
@@ -157,6 +159,9 @@ package struct VolumeBinder {
     }
     var placed = task
     placed.nodeID = node.id
+    if task.slot == 0, let note = bound.lazy.compactMap({ [self] in noteOfFormerName(of: node, $0) }).first {
+      placed.volumeNote = note
+    }
     bound += bindAnonymousVolumes(of: &placed)
     let left = recordsPaths ? bindPaths(of: &placed, on: node.id, to: &bound) : []
     if bound.isEmpty, placed.spec.writableBinds.isEmpty {
@@ -181,6 +186,21 @@ package struct VolumeBinder {
       changed[task.id, default: []].append(volume)
     }
     return nil
+  }
+
+  /// A global service's volume is named after its node, so a machine that joins under another name gets a new one.
+  private func noteOfFormerName(of node: ClusterNode, _ new: Bound) -> String? {
+    guard !new.volume.hasData, new.volume.options.isEmpty else { return nil }
+    let base = new.volume.name.lowercased().prefix { $0 != "@" }
+    let former = volumes.filter { name, volume in
+      guard name.prefix(while: { $0 != "@" }) == base, volume.hasData, let id = volume.nodeID else { return false }
+      return nodes[id].map { $0.state == .down && $0.description.hostname == node.description.hostname } ?? true
+    }
+    guard let old = former.values.max(by: { ($0.usedAt ?? .epoch, $0.name) < ($1.usedAt ?? .epoch, $1.name) }),
+      let id = old.nodeID
+    else { return nil }
+    return "started with a new \(new.target); if this machine was node \(id), its data is kept in volume \(old.name); "
+      + "to use that: warren volume adopt \(old.dataID) --name \(new.volume.name)"
   }
 
   private func bindAnonymousVolumes(of task: inout ClusterTask) -> [Bound] {

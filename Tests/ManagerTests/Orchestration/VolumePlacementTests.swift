@@ -116,6 +116,22 @@ import Testing
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 
+  @Test mutating func aGlobalTaskOnARenamedMachineSaysWhereItsDataIs() throws {
+    try add("agent", "state") { $0.mode = .global }
+    try settle()
+    let old = try #require(view.volumes.first { $0.nodeID == "n3" })
+    try change("n3") { $0.state = .down }
+    for (id, hostname) in [("again", "n3"), ("other", "n4")] {
+      var node = ClusterNode(id: NodeID(id), roles: [.worker], description: NodeDescription(hostname: hostname))
+      node.state = .ready
+      try store.put(node)
+    }
+    try settle()
+    let noted = wanted("agent").filter { !$0.volumeNote.isEmpty }
+    #expect(noted.map(\.nodeID) == ["again"])
+    #expect(noted.first?.volumeNote.hasSuffix("warren volume adopt \(old.dataID) --name state@again") == true)
+  }
+
   @Test mutating func aLockedVolumeGetsNoTaskAndTheSwitchTakesItsUsersAlong() throws {
     try add("db", "data") { $0.task.pin = true }
     try settle()
