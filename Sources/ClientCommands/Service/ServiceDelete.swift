@@ -33,7 +33,8 @@ struct ServiceDelete: AsyncParsableCommand {
         try await delete(service, client)
         let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }
         try await client.finish(used, now: now, options.callOptions) {
-          volumes && $0.owner.serviceID == service.id
+          // By name, because a service that is created again takes over the anonymous volumes.
+          volumes && $0.owner.serviceName.lowercased() == service.spec.name.lowercased()
         }
       }
     }

@@ -44,7 +44,9 @@ extension Warren_V1_DeleteVolumeResponse {
     // Several unknown volumes may have one name, and so may the volume that is in use.
     let name = volume.unknown ? "\(trashID) --name NAME" : volume.name
     let days = VolumeCopy.trashPeriod.components.seconds / 86400
-    let wayBack = "its data is in the trash for \(days) days; to bring it back: warren volume undelete \(name)"
+    let wayBack =
+      "its data is in the trash for \(days) days, unless the disk runs short; "
+      + "to bring it back: warren volume undelete \(name)"
     Terminal.notes((trashID.isEmpty ? [] : [wayBack]) + notes)
   }
 }

@@ -118,7 +118,7 @@ extension OperationContext {
         operation.garbage.removeAll { $0 == location }
         let volume = ObjectName(.volume, location.volume)
         if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
-          operation.findings[index].text += "; for 7 days 'warren volume undelete \(location.volume)' brings it back"
+          operation.findings[index].text += "; to undo that: warren volume undelete \(location.volume)"
         }
         if case .left = result {
           let advice =

@@ -63,7 +63,7 @@ extension DataLocation {
     switch result {
     case .gone: nil
     case .trashed:
-      "the earlier data of volume \(volume) is in the trash for 7 days; "
+      "the earlier data of volume \(volume) is in the trash for up to 7 days; "
         + "to get it back: warren volume undelete \(dataID) --replace"
     case .left(let reason):
       "node \(node) still has the data of volume \(volume), because \(reason); "
