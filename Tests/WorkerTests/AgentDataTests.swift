@@ -45,6 +45,27 @@ struct AgentDataTests {
     }
   }
 
+  @Test func aRestoredTaskWaitsForTheSuccessorThatHasItsAnonymousVolume() async throws {
+    try await AgentFixture.with { node in
+      try await node.life { _ in
+        let restored = node.task("restored")
+        let volume = restored.newAnonymousVolume(at: "/data")
+        var successor = node.task("successor")
+        successor.volumes = [VolumeBinding(volume, at: "/data", pins: false)]
+        await node.engine.setStubborn("successor")
+        await node.manager.assign(successor)
+        try await node.told(.running, of: "successor")
+        await node.manager.want(.shutdown, of: "successor")
+        try await node.told(.stopping, of: "successor")
+        await node.manager.assign(restored)
+        try await eventually("it says what it waits for") {
+          await node.manager.status("restored")?.message.hasSuffix("it still uses volume \(volume.name)") == true
+        }
+        #expect(await node.engine.running.keys.sorted() == ["successor-0"])
+      }
+    }
+  }
+
   @Test func anUnknownTaskBeginsOnlyOnceItIsVerified() async throws {
     try await AgentFixture.with { node in
       try await node.life { agent in

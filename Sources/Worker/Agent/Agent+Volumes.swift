@@ -7,7 +7,6 @@ extension Agent {
 
   /// - Parameter progress: told which task it waits for, and an empty text when the wait is over.
   func awaitPredecessors(of task: ClusterTask, progress: @Sendable (String) -> Void) async throws {
-    guard !task.volumes.isEmpty || task.isPinned || !task.writtenHostPaths.isEmpty else { return }
     var reported = ""
     while true {
       let stopping = supervisors.values.filter { $0.isUnwanted && $0.container != nil && $0.id != task.id }
@@ -44,7 +43,9 @@ extension ClusterTask {
     if let path = old.writtenHostPaths.first(where: { own.contains(where: $0.overlaps) }) {
       return "\(waiting); it still writes to \(path)"
     }
-    if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) {
+    // After a restore, the task that made an anonymous volume starts again while its successor still has it.
+    let inherited = old.volumes.first { uses(data: $0.dataID) }
+    if let volume = volumes.first(where: { old.uses(data: $0.dataID) }) ?? inherited {
       return "\(waiting); it still uses volume \(volume.name)"
     }
     let isSameSlot = old.serviceName == serviceName && old.slot == slot

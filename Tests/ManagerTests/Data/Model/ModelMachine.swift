@@ -106,7 +106,9 @@ final class ModelMachine {
     for old in containers where old.ticksToStop != nil && bug != .doesNotWaitForWriters {
       let own = Self.writtenPaths(of: task)
       let sharesPath = Self.writtenPaths(of: old.task).contains { own.contains(where: $0.overlaps) }
-      let sharesVolume = task.volumes.contains { old.task.uses(data: $0.dataID) }
+      let sharesVolume =
+        task.volumes.contains { old.task.uses(data: $0.dataID) }
+        || old.task.volumes.contains { task.uses(data: $0.dataID) }
       let isSuccessor = old.task.displayName == task.displayName && (!task.volumes.isEmpty || task.isPinned)
       if sharesPath || sharesVolume || isSuccessor { return "waiting for \(old.task.displayName) to stop" }
     }
