@@ -1,5 +1,7 @@
 import ClusterModel
 import Testing
+import WarrenAPI
+import WarrenProto
 
 @testable import ClusterStore
 @testable import Manager
@@ -21,5 +23,53 @@ import Testing
     try cluster.deploy(DataFile(DataService("db", .volume("data"))))
     let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("store", .volume("data")))) }
     #expect(refusal.contains("deploy with --prune"))
+  }
+
+  @Test(arguments: [DataMount.path("./data"), .volume("data")])
+  func aRenamedServiceWaitsForItsOldSelf(mount: DataMount) throws {
+    try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
+    let data = cluster.data(of: "shop_db")
+    try cluster.deploy(DataFile(DataService("store", mount)), from: .on(1), prunes: true)
+    try cluster.tick()
+    #expect(try cluster.task(of: "shop_store").status.message.hasPrefix("shop_db.1 still writes to"))
+    try cluster.settle()
+    #expect(cluster.data(of: "shop_store") == data)
+  }
+
+  @Test(arguments: [DataMount.path("./data"), .volume("data")])
+  func aRenameWithoutPruneIsRefused(mount: DataMount) throws {
+    try cluster.up(DataFile(DataService("db", mount)), from: .on(1))
+    let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("store", mount)), from: .on(1)) }
+    #expect(refusal.hasPrefix("service shop_db, which the file no longer has, still writes to"))
+  }
+
+  @Test func blueGreenIsRefusedForTheVolumeOfAnImage() throws {
+    try cluster.up(DataFile(DataService("db", image: "db:1"), stack: nil))
+    var spec = try cluster.find("db").spec
+    spec.task.container.image = "db:2"
+    spec.update.strategy = .blueGreen(keep: .zero)
+    let refusal = try cluster.refusal { try cluster.update("db", .with { $0.spec = spec.wire }) }
+    #expect(refusal.hasPrefix("blue-green is not possible for db"))
+  }
+
+  @Test func aSecondStackWithTheSameVolumeNameIsWarned() throws {
+    try cluster.up(DataFile(DataService("db", .named("common"))))
+    let findings = try cluster.up(DataFile(DataService("db", .named("common")), stack: "blog"))
+    #expect(findings.text(.dataShared).contains("volume common was created by stack shop, and blog shares its data"))
+  }
+
+  @Test func namesThatAreEqualByChanceAreRefused() throws {
+    try cluster.up(DataFile(DataService("db", .volume("b_c")), stack: "a"))
+    let refusal = try cluster.refusal { try cluster.deploy(DataFile(DataService("db", .volume("c")), stack: "a_b")) }
+    #expect(refusal.hasPrefix("volume a_b_c belongs to stack a,"))
+  }
+
+  @Test func namesThatAreEqualByChanceStayIfTheOldVersionDeployedThem() throws {
+    let cluster = try DataCluster(isOld: true)
+    let second = DataFile(DataService("db", .volume("c")), stack: "a_b")
+    try cluster.up(DataFile(DataService("db", .volume("b_c")), stack: "a"))
+    try cluster.up(second)
+    try cluster.upgrade()
+    #expect(try cluster.up(second).text(.dataShared).contains("a_b shares its data"))
   }
 }

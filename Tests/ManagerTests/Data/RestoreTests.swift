@@ -51,4 +51,23 @@ import Testing
     try cluster.cutOff(1)
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
   }
+
+  @Test func aVolumeThatWasMovedAfterTheBackupIsFound() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    let data = cluster.data(of: "shop_db")
+    cluster.backUp()
+    try cluster.move(cluster.volume("shop_data"), to: 2)
+    try cluster.settle()
+    try cluster.restore()
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
+    #expect(cluster.data(of: "shop_db") == data)
+  }
+
+  @Test func anImportDoesNotReplaceDataThatIsNewerThanTheBackup() throws {
+    cluster.backUp()
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    try cluster.restore()
+    let refusal = try cluster.refusal { try cluster.importVolume("shop_data", on: 2) }
+    #expect(refusal.hasPrefix("node n1 has data of volume shop_data that the cluster does not know"))
+  }
 }
