@@ -27,7 +27,9 @@ struct DataReport {
     let resolver = MountResolver(view)
     after = services.flatMap(resolver.data)
     let declared = Set(ids)
-    let isNeeded = !before.isEmpty || !after.isEmpty || services.contains { $0.spec.stack != nil }
+    let isNeeded =
+      !before.isEmpty || !after.isEmpty
+      || services.contains { $0.spec.stack != nil || !$0.spec.task.writtenPaths.isEmpty }
     let undeclared = isNeeded ? view.services.filter { !declared.contains($0.id) && !$0.deleting } : []
     others = undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.data)
   }
