@@ -122,7 +122,10 @@ struct DataReport {
       return record.finding(
         stray.copy.deletedAt == nil ? .dataLeftBehind : .dataNew, "volume \(record.name) starts empty, but \(advice)")
     }
-    guard let problem = problem(with: record) else { return record.finding(.dataKept, "\(start), with its data") }
+    let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
+    guard let problem = problem(with: record) ?? (isExcluded ? "which its constraints exclude" : nil) else {
+      return record.finding(.dataKept, "\(start), with its data")
+    }
     let waits = record.owner == nil || survey.lacks(record)
     return record.finding(.dataMissing, "\(start), \(problem); its task \(waits ? "waits" : "may start without it")")
   }

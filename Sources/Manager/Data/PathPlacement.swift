@@ -91,12 +91,15 @@ struct PathPlacement {
     let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
     let isSpread = !service.spec.sharesPaths
     let records = PathRecords(transaction.view.volumes)
-    for var record in paths.sorted().flatMap({ records[$0] }) where record.hasUser(name) {
+    let claimed = paths.sorted().flatMap { records[$0] }.filter { $0.hasUser(name) }
+    // A constraint that is mistyped in a running service must not start it empty.
+    let pins = transaction.view.service(service.id)?.pins ?? [:]
+    let held = Set(claimed.filter(\.hasData).compactMap(\.nodeID)).intersection(pins.values)
+    for var record in claimed {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
       if !service.spec.allows(node, in: view) {
-        // A constraint that is mistyped in a running service must not start it empty.
-        if record.hasData, view.service(service.id)?.pins.values.contains(node) == true { continue }
+        if held.contains(node) { continue }
         record.removeUser(name)
         try transaction.unpin([name], from: node)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {

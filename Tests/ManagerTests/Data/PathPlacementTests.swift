@@ -84,4 +84,13 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/srv/www on node n1 is left behind"))
     #expect(try cluster.task(of: "shop_db").nodeID == "n2")
   }
+
+  @Test func aConstraintDoesNotTakeARunningServiceFromItsData() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/www"))), from: .on(1))
+    let db = DataService("db", .path("/srv/db"), .path("/srv/www"))
+    try cluster.deploy(DataFile(db))
+    let findings = try cluster.up(DataFile(db, machine: 2))
+    #expect(findings.text(.dataMissing).contains("/srv/www on node n1, which its constraints exclude; its task waits"))
+    #expect(cluster.nodes(of: "shop_db").isEmpty)
+  }
 }
