@@ -51,8 +51,9 @@ struct MountResolver {
       guard mayMount(owner.target, service) else { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
-    // A global service has no task on a removed node.
-    return found.filter { spec.mode != .global || $0.record.nodeID.map { view.node($0) != nil } != false }
+    guard spec.mode == .global else { return found }
+    // It has no task on a node that is removed or excluded.
+    return found.filter { $0.record.nodeID.map { view.node($0) != nil && spec.allows($0, in: view) } ?? true }
   }
 
   /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.

@@ -93,4 +93,13 @@ import Testing
     #expect(findings.text(.dataMissing).contains("/srv/www on node n1, which its constraints exclude; its task waits"))
     #expect(cluster.nodes(of: "shop_db").isEmpty)
   }
+
+  @Test func aGlobalServiceLeavesItsDataOnNodesThatItNoLongerRunsOn() throws {
+    let agent = DataService("agent", .path("/mnt/db"), replicas: nil)
+    try cluster.up(DataFile(agent))
+    cluster.reboot(1, without: "/mnt")
+    let findings = try cluster.up(DataFile(agent, machine: 2))
+    #expect(findings.text(.dataLeftBehind).contains("/mnt/db on node n1 is left behind"))
+    #expect(try cluster.volume("n1:/mnt/db").hasData)
+  }
 }
