@@ -190,7 +190,9 @@ struct PathPlacement {
 
   /// Where any service has had the path, or a node has content in it.
   private func knownNodes(of path: String, for claimant: Claimant, in view: StoreView) -> [NodeID] {
-    let recorded = recordedNodes(of: path, for: claimant, in: view) { $0.hasData && path.isWithin($0.path) }
+    let recorded = recordedNodes(of: path, for: claimant, in: view) {
+      $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil
+    }
     let records = PathRecords(view.volumes)
     let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))
     let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)

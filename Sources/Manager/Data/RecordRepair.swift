@@ -155,6 +155,7 @@ extension DataSurvey {
     let noted = (copies { $0.dataID == record.dataID } + copies { ofOld.contains($0.dataID) }).map(\.node)
     let filled = nodes(where: path, is: .hasContent)
     let possible = filled.filter { !taken.contains($0) && isAllowed($0) }
-    return noted.first(where: filled.contains) ?? (possible.count == 1 && silent.isEmpty ? possible.first : nil)
+    return noted.first { state(of: path, on: $0) != .missing }
+      ?? (possible.count == 1 && silent.isEmpty ? possible.first : nil)
   }
 }

@@ -38,4 +38,11 @@ import Testing
     try cluster.up(file)
     #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
   }
+
+  @Test func aNewPathIsNotPlacedOnARemovedNode() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
+    try cluster.rejoin(1)
+    try cluster.up(DataFile(DataService("wal", .path("/srv/db/wal")), stack: "blog"))
+    #expect(cluster.nodes(of: "blog_wal") == ["n1r1"])
+  }
 }
