@@ -76,6 +76,15 @@ struct DataFile: Hashable {
     }
   }
 
+  /// A volume that is external to one of its services is so to all.
+  var declaredVolumes: [DataMount] {
+    let mounts = services.flatMap(\.mounts)
+    return mounts.filter { mount in
+      guard let name = volumeName(of: mount) else { return false }
+      return mount == .external(name) || !mounts.contains(.external(name))
+    }
+  }
+
   func fullName(_ name: String) -> String { stack.map { "\($0)_\(name)" } ?? name }
 
   func volumeName(of mount: DataMount) -> String? {
@@ -124,7 +133,7 @@ struct DataFile: Hashable {
     request.stack = stack ?? ""
     request.pruneStack = prunes ? request.stack : ""
     var seen: Set<String> = []
-    for mount in services.flatMap(\.mounts) {
+    for mount in declaredVolumes {
       guard let name = volumeName(of: mount), !name.contains("{"), seen.insert(name).inserted else { continue }
       var volume = ClusterVolume(id: "", name: name)
       volume.labels[ServiceSpec.stackLabel] = stack

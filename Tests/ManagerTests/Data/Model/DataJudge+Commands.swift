@@ -26,7 +26,7 @@ extension DataJudge {
   func noteDeploy(of file: DataFile, stack: String, scope: String, _ findings: [Finding]) {
     let services = file.services.map { file.fullName($0.name) }
     for name in services { sharers.formUnion(services.map { [name, $0] }) }
-    for mount in file.services.flatMap(\.mounts) {
+    for mount in file.declaredVolumes {
       guard let name = file.volumeName(of: mount) else { continue }
       account.ownVolumes[stack, default: []].insert(name)
       if mount == .external(name) { account.ownVolumes[stack]?.remove(name) }
@@ -89,6 +89,8 @@ extension DataJudge {
       for (name, entry) in related {
         guard let place = place(of: entry.marker) else { continue }
         let isRemade = place.isHidden && mentions(findings, [.dataMissing, .dataLeftBehind], place)
+        // The new directory is there for all services that mount it.
+        if isRemade { forget([entry.marker]) }
         // A constraint does not take a service from data that it has had, unless that was asked for.
         let hasHad = users[name]?.contains(service.id) == true && !use.mayStayBehind
         let isExcluded = !hasHad && !service.spec.allows(node: change.after.node(place.machine.id))
@@ -98,7 +100,7 @@ extension DataJudge {
         let isGuessed =
           entry.isUnknownToStore && (place.copy == nil && name.kind != .relative || !place.isInReach)
           && findings.contains { $0.severity == .warning && Self.words(of: $0).contains(place.machine.id.rawValue) }
-        if isRemade || isLeft || isGuessed { account.entries[name] = nil }
+        if isLeft || isGuessed { account.entries[name] = nil }
         if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
       }
     }

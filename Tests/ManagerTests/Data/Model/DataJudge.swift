@@ -190,6 +190,9 @@ final class DataJudge {
     // Only the operator knows which node is a removed one, if several have the directory and none has noted it.
     let isAmbiguous = names.contains { $0.text.hasSuffix("device") || account.entries[$0] == nil }
     if isAmbiguous, toldToRelease.contains(name), task.status.message.hasSuffix("was removed") { return }
+    // The account does not tell which of a split path's directories holds the task on an excluded node.
+    let isSplit = account.splitPaths.contains { path in names.contains { $0.text.overlaps(path: path.text) } }
+    if isSplit, task.status.message.contains(": constraint ") { return }
     let held = uses(of: task).filter { !$0.mayStayBehind }.map(\.name)
     let homes = account.entries.keys.filter { held.contains(where: $0.overlaps) }.compactMap { place(of: $0)?.machine }
     guard allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) else { return }
