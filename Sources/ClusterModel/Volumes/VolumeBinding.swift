@@ -67,9 +67,11 @@ extension TaskSpec {
 extension ContainerSpec {
   package static let mostAnonymousVolumes = 64
 
-  /// Whether a mount other than an anonymous volume is at this path or above it.
+  /// Whether a mount other than an anonymous volume is at this path or above it. One that is asked for below another
+  /// mount is not covered, as in `.:/code` with `/code/node_modules`.
   package func covers(_ path: String) -> Bool {
-    mounts.contains { !$0.isAnonymousVolume && "\(path)/".hasPrefix("\($0.target.normalisedPath)/") }
+    if mount(at: path)?.isAnonymousVolume == true { return false }
+    return mounts.contains { !$0.isAnonymousVolume && "\(path)/".hasPrefix("\($0.target.normalisedPath)/") }
   }
 
   fileprivate func anonymousPaths(imageVolumes: [String]) -> [String] {

@@ -116,6 +116,15 @@ import Testing
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 
+  @Test mutating func anAnonymousVolumeBelowAnotherMountSurvivesAnUpdate() throws {
+    try add("web", "code") { $0.task.container.mounts.append(Mount(kind: .volume, target: "/m0/node_modules")) }
+    try settle(imageVolumes: ["/m0/node_modules"])
+    let first = try #require(view.volumes.first { $0.owner != nil })
+    try update("web")
+    try settle(imageVolumes: ["/m0/node_modules"])
+    #expect(wanted("web").flatMap(\.volumes).filter(\.isAnonymous).map(\.volumeID) == [first.id])
+  }
+
   @Test mutating func aGlobalTaskOnARenamedMachineSaysWhereItsDataIs() throws {
     try add("agent", "state") { $0.mode = .global }
     try settle()
