@@ -61,6 +61,11 @@ extension ContainerdRuntime {
     let kept = await wanted()
     try await images.removeLeftovers()
     for container in found where isOurs(container) && !kept.containers.contains(container.id) { await removeOrphan(container.id) }
+    // This machine may have been another node, which left without its daemon. Its containers would go on writing to
+    // volumes unseen. Their logs show that they were started from this data directory.
+    for container in found where !isOurs(container) && container.labels[Label.task].map(logged.contains) == true {
+      await removeOrphan(container.id)
+    }
     for container in found where isOurs(container) && kept.containers.contains(container.id) {
       await removeCredentials(from: container)
     }
