@@ -73,7 +73,9 @@ extension ManagerAPI {
       return try .with { $0.volume = try answer(VolumeID(record.objectID)) }
     }
     let trash = await trash(in: view)
-    guard let (node, copy) = trash.find(request.id).first else {
+    // An empty directory is what an undelete has replaced, not what anyone wants back.
+    let found = trash.find(request.id)
+    guard let (node, copy) = found.first(where: { !$0.copy.isEmpty }) ?? found.first else {
       let silent = trash.silent.map { "; node \($0) did not answer" }.joined()
       throw WarrenError(
         .notFound, "the trash has no volume \(request.id.quoted)\(silent); see: warren volume list --deleted")
@@ -94,7 +96,8 @@ extension ManagerAPI {
         return outcome
       }
       var response = Warren_V1_UndeleteVolumeResponse()
-      response.notes = await dispose(of: replaced, toTrash: true)
+      let notes = await dispose(of: replaced, toTrash: true)
+      if !isRivalEmpty { response.notes = notes }
       response.volume = try answer(id)
       return response
     }.value

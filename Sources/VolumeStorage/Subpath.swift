@@ -54,7 +54,7 @@ struct Subpath: Sendable {
     else { throw failure("mount", advice: "see: warren doctor") }
   }
 
-  private func makeDirectories() throws {
+  func makeDirectories() throws {
     let names = Self.names(in: path.utf8)
     for (index, name) in names.enumerated() where (try? resolve(Array(names[...index]))) == nil {
       let parent = try open(try resolve(Array(names[..<index])))

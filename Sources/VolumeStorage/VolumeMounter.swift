@@ -109,6 +109,17 @@ package actor VolumeMounter {
   ) async throws -> Mount {
     let asked = task.spec.container.mount(at: binding.target)
     var source = path
+    if binding.createsSubpath, let asked, asked.readOnly {
+      // The runtime cannot make a mount point in a read-only mount.
+      let inner = task.spec.container.mounts.filter {
+        $0.kind == .volume && $0.subpath.isEmpty && $0.target.hasPrefix("\(asked.target)/")
+      }
+      for below in inner.map({ asked.subpath + $0.target.dropFirst(asked.target.count) }) {
+        try await limited(binding.dataID, "the disk of volume \(binding.name)") {
+          try Subpath(path: below, root: path, volume: binding.name).makeDirectories()
+        }
+      }
+    }
     if let subpath = asked?.subpath, !subpath.isEmpty {
       let server = "the server of volume \(binding.name)"
       try await limited(binding.dataID, server, abandoned: { Self.detach(subpathPoint) }) {

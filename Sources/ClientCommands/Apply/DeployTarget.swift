@@ -13,8 +13,7 @@ struct DeployTarget {
   var services: [String: (service: ClusterService, answer: Warren_V1_Service)] = [:]
   /// Only while a manager is too old for `recordedPaths`.
   var filledVolumes: Set<String> = []
-  /// The names of the records of relative paths.
-  var recordedPaths: Set<String> = []
+  var recordedPaths = LocalPaths.Records()
 
   /// What is sent to the managers.
   struct Adapted {
@@ -55,7 +54,7 @@ struct DeployTarget {
   }
 
   private func adaptPaths(of declared: DocumentSet) throws -> Adapted {
-    let paths = LocalPaths(declared, recorded: recordedPaths)
+    let paths = LocalPaths(declared, records: keepsDataRecords ? recordedPaths : nil)
     if keepsDataRecords { return Adapted(set: paths.set, paths: paths.mounted) }
     let placement = try LegacyPathPlacement(
       paths, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)
@@ -115,7 +114,10 @@ extension DeployTarget {
     localNode = nodes.localNode
     guard declared.services.contains(where: { !$0.localTargets.isEmpty }) else { return }
     if keepsDataRecords {
-      recordedPaths = Set(try await client.allVolumes(paths: true, options).volumes.flatMap(\.originNames))
+      let records = try await client.allVolumes(paths: true, options).volumes
+      recordedPaths.names = Set(records.flatMap(\.originNames))
+      recordedPaths.origins = records.filter(\.hasOrigin).map { ClusterVolume.Origin(wire: $0.origin) }
+      recordedPaths.configTargets = services.mapValues { $0.service.spec.task.container.configs.map(\.target) }
     } else {
       filledVolumes = Set(try await client.volumesIfAny(options).filter(\.hasData_p).map(\.name))
     }

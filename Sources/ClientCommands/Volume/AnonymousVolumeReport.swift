@@ -21,9 +21,11 @@ struct AnonymousVolumeReport {
   var notes: [String] {
     var notes: [String] = []
     if let first = paths.first, !spec.task.pin, !spec.isGlobal {
+      let isOfStack = spec.labels[ServiceSpec.stackLabel] != nil
+      let advice = isOfStack ? "a named volume at \(first)" : "a named volume (--mount NAME:\(first)) or --pin"
       notes.append(
         "\(spec.name) keeps \(paths.joined(separator: ", ")) in anonymous volumes, which a failover leaves behind; "
-          + "a named volume (--mount NAME:\(first)) or --pin keeps it with its data")
+          + "\(advice) keeps it with its data")
     }
     let mounts = spec.task.container.mounts.filter { !$0.source.isEmpty && !$0.readOnly }
     for path in paths {

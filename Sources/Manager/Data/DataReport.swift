@@ -124,10 +124,14 @@ struct DataReport {
     }
     let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     guard let problem = problem(with: record) ?? (isExcluded ? "which its constraints exclude" : nil) else {
-      return record.finding(.dataKept, "\(start), with its data")
+      let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
+      return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
     let waits = record.owner == nil || survey.lacks(record)
-    return record.finding(.dataMissing, "\(start), \(problem); its task \(waits ? "waits" : "may start without it")")
+    let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
+    guard isExcluded else { return record.finding(.dataMissing, text) }
+    let move = record.isPath ? "copy the files there, and run: warren volume release \(record.id)" : nil
+    return record.finding(.dataMissing, "\(text); to run it elsewhere, \(move ?? "run: warren volume move \(record.name)")")
   }
 
   private func problem(with record: ClusterVolume) -> String? {
@@ -155,13 +159,16 @@ struct DataReport {
     // An orphan that still runs has its data, but a service that replaces it does not.
     let used = (after + others.filter { !orphanNames.contains($0.service) }).map(\.record)
     let stillRunning = others.filter { orphanNames.contains($0.service) }.map(\.record.id)
+    let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
+    let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += dormant().filter { isAnyNew || isAnyCreated && $0.owner != nil }.map { ($0, nil) }
+    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.owner != nil || isOfCreated($0)) }.map { ($0, nil) }
     var seen: Set<VolumeID> = []
     return candidates.compactMap { old, mount in
       let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old
       guard record.hasData, record.disposal == nil, record.options.isEmpty, seen.insert(record.id).inserted,
-        !used.contains(where: record.overlaps), isAnyNew || isAnyCreated || !stillRunning.contains(record.id)
+        survey.state(of: record.path, on: record.nodeID) != .missing, !used.contains(where: record.overlaps),
+        isAnyNew || isAnyCreated || !stillRunning.contains(record.id)
       else { return nil }
       let was = mount.map { "it was \($0)" } ?? "\(record.lastUsers.last?.service ?? "a service") used it last"
       let source = record.origin.flatMap { $0.path.isEmpty ? nil : $0.path }

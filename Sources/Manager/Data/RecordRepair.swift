@@ -74,6 +74,10 @@ struct RecordRepair {
     }
     let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == record.name.lowercased() }
     guard let found = strays.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
+    // On that node a global service mounts another volume, so only `volume adopt` can give it this data.
+    let ofNode = "\(record.name.prefix { $0 != "@" })@\(found.node)"
+    let isOfOtherNode = record.name != ofNode && (record.name.contains("@") || view.volume(named: ofNode) != nil)
+    if isOfOtherNode, found.copy.dataID == record.dataID, record.nodeID != nil { return [] }
     record.usedAt = found.copy.usedAt
     try transaction.repoint(record, to: found.copy.dataID, on: found.node, now: now)
     record.nodeID = found.node

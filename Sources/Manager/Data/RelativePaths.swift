@@ -41,6 +41,8 @@ struct RelativePaths {
   static let constraint = "node.id=="
   /// On the record of a copy that holds one file, since a later checkout may lack it.
   static let fileLabel = "io.warren.path.file"
+  /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
+  static let nestsLabel = "io.warren.path.nests"
 
   let plan: DataPlan
   private(set) var resolved: [ResolvedPath] = []
@@ -67,6 +69,7 @@ struct RelativePaths {
       let spec = services[use.service].spec
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
       rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+      if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &services[use.service].spec, transaction.view) }
     }
   }
 
@@ -81,27 +84,68 @@ struct RelativePaths {
       // The client has sent its files under another name, because the directory's record still had this one.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (copy, "") }
+      if record.isPath, record.hasData, !use.mount.usesLocal, !use.mount.hasContent {
+        let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
+        let text = "\(record.placeText) had data and is missing; \(use.text) starts empty in \(use.source); \(advice)"
+        findings.append(record.finding(.dataMissing, text))
+      }
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
     if let node = plan.survey.successor(of: record, in: transaction.view, where: { _ in record.isPath }) {
       findings.append(try transaction.relocate(record, to: node, now: plan.now))
       record.nodeID = node
     }
-    if subpath.isEmpty, record.origin?.path.isEmpty != false {
+    if subpath.isEmpty, record.origin != use.origin {
       record.origin = use.origin
       if record.isPath, transaction.view.volume(named: use.origin.name) == nil { record.name = use.origin.name }
     }
-    if !record.isPath, subpath.isEmpty, isFile(use, record, in: transaction.view) {
-      record.labels[Self.fileLabel] = "true"
+    if !record.isPath, subpath.isEmpty {
+      record.labels[Self.fileLabel] = holdsFile(record, for: use, in: transaction.view) ? "true" : nil
     }
     try transaction.put(record)
     return (record, subpath)
   }
 
-  private func isFile(_ use: Use, _ record: ClusterVolume, in view: StoreView) -> Bool {
+  /// Whether a copy is mounted as one file. It changes its form only if it is empty, or the user asks for that.
+  private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
-    guard let deployed, deployed.source == record.name else { return use.mount.isFile && !record.hasData }
-    return deployed.subpath == use.source.lastComponent && use.origin.name == record.name
+    // 0.2.0 set no label.
+    let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.source.lastComponent
+    let isFile = record.labels[Self.fileLabel] != nil || isMountedAsFile && record.name == use.origin.name
+    guard use.mount.hasContent, use.mount.isFile != isFile else { return isFile }
+    if use.mount.usesLocal || !record.hasData || plan.survey.copy(of: record)?.isEmpty == true { return !isFile }
+    let forms = isFile ? "a directory here, but a file" : "a file here, but a directory"
+    let advice = "to use this one, deploy with --use-local \(use.origin.path)"
+    findings.append(record.finding(.dataLeftBehind, "\(use.text) is \(forms) in volume \(record.name); \(advice)"))
+    return isFile
+  }
+
+  /// The copies of the paths inside this one, the outer ones first.
+  private func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
+    let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in
+      guard !record.isPath, !record.name.contains("@"), let origin = record.origin, origin.project == use.origin.project
+      else { return nil }
+      return use.origin.path.subpath(to: origin.path).map { (record, $0) }
+    }
+    return inner.sorted { $0.below < $1.below }
+  }
+
+  /// Shows the service the data of the paths inside its own, which have volumes of their own.
+  private mutating func nest(in use: Use, of spec: inout ServiceSpec, _ view: StoreView) {
+    let isReadOnly = spec.task.container.mount(at: use.mount.target)?.readOnly == true
+    for (record, below) in copies(inside: use, in: view) {
+      let target = "\(use.mount.target)/\(below)"
+      guard spec.task.container.mount(at: target) == nil else { continue }
+      guard record.labels[Self.fileLabel] == nil else {
+        let advice = "mount \(record.origin?.path ?? below) at \(target) too"
+        let text = "\(use.text) does not show the cluster's \(below), which is in volume \(record.name); \(advice)"
+        findings.append(record.finding(.dataLeftBehind, text))
+        continue
+      }
+      var mount = Mount(kind: .volume, source: record.name, target: target, readOnly: isReadOnly)
+      mount.noCopy = true
+      spec.task.container.mounts.append(mount)
+    }
   }
 
   /// The record of the path itself, else of the nearest one above it.
@@ -119,25 +163,28 @@ struct RelativePaths {
     return (lookalike(of: use, in: view) ?? view.volume(named: use.origin.name)).map { ($0, "") } ?? nearest
   }
 
-  /// 0.2.0 did not record relative paths, and one that begins with `~` differs between machines.
+  /// 0.2.0 did not record relative paths, and the way to one outside the project's directory differs between checkouts.
   private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
     let deployed = view.service(named: use.spec.name)?.spec.task
     let mounted = deployed?.container.mount(at: use.mount.target)?.source
     let isHeld = deployed?.placement.constraints.contains { $0.hasPrefix(Self.constraint) } == true
-    let tail = use.origin.path.split(separator: "/").filter { $0 != "." && $0 != ".." }
+    let tail = use.origin.path.split(separator: "/").filter { ![".", "..", "~"].contains($0) }
     let candidates = view.volumes.filter { record in
       let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
       guard let origin = record.origin, origin.project == use.origin.project else {
         // `apply` of 0.2.0 stored no project.
         return isMounted && record.origin == nil && record.isPath && isHeld && record.path.ends(with: tail)
       }
-      guard origin.path.isEmpty || [origin.path, use.origin.path].allSatisfy({ $0.hasPrefix("..") }) && isMounted,
+      let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
+      let isSameDirectory = record.path == use.source && record.nodeID == plan.localNode
+      guard origin.path.isEmpty || isOutside && isMounted || isSameDirectory, !record.name.contains("@"),
         !uses.contains(where: { $0.origin == origin }),
         !uses.contains(where: { $0.source == record.path && $0.origin != use.origin })
       else { return false }
       guard record.isPath else { return isMounted && record.name.dropLast(8) == use.origin.name.dropLast(8) }
       if record.path == use.source { return true }
-      return tail.isEmpty || !origin.path.isEmpty ? isMounted : record.path.ends(with: tail)
+      if tail.isEmpty { return isMounted }
+      return record.path.ends(with: origin.path.isEmpty ? tail : tail.suffix(1))
     }
     return candidates.min {
       ($0.path == mounted ? 0 : 1, $0.path.count, $0.placeText) < (
@@ -154,9 +201,9 @@ struct RelativePaths {
         && view.volumeUsers()[record.id] == nil
     }
     if record.nodeID == plan.localNode, record.path == use.source { return false }
-    // The checkout has been moved, with the data in it.
+    // The checkout has been moved with the data in it, or has been replaced by this one.
     let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
-    return use.mount.usesLocal || isMoved && use.mount.hasContent
+    return use.mount.usesLocal || isMoved
   }
 
   /// The directory stays known as an absolute path, which the plan then reports as left behind.
@@ -179,6 +226,7 @@ struct RelativePaths {
     let view = transaction.view
     var record = ClusterVolume(id: .random(), name: use.origin.name)
     let stray = isFresh ? nil : plan.survey.strays(in: view) { $0.name == record.name }.first
+    let inner = copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
       record.hasData = true
@@ -186,12 +234,15 @@ struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
-    } else if stray == nil, let node = plan.localNode, canRun(spec, on: node, in: view) {
+    } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
       record.hasData = record.hasData || use.mount.hasContent
     } else {
       record.labels[ServiceSpec.stackLabel] = spec.stack
       if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
+      if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
+      // The client sends the first copy to this node, so it has to be that of the inner ones.
+      record.nodeID = inner.lazy.compactMap(\.record.nodeID).first
     }
     record.name = use.origin.name
     record.origin = use.origin
@@ -246,19 +297,34 @@ struct RelativePaths {
         let advice = "the files in \(use.source) are not used; to use them instead, deploy with --use-local"
         findings.append(record.finding(.dataLeftBehind, "\(place); \(advice) \(record.origin?.path ?? "PATH")"))
       } else {
-        findings.append(record.finding(record.hasData ? .dataKept : .dataNew, place))
+        let state = record.hasData ? "its data is kept" : "it is new"
+        findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(place); \(state)"))
       }
     } else {
       if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.source.lastComponent }
       mount = Mount(kind: .volume, source: record.name, target: mount.target, readOnly: mount.readOnly)
       mount.noCopy = true
       mount.subpath = subpath
-      let start = record.hasData || !use.mount.hasContent ? "" : ", which starts with a copy of it"
-      findings.append(
-        record.finding(record.hasData ? .dataKept : .dataNew, "\(use.text) is the volume \(record.name)\(start)"))
+      findings += findings(aboutCopy: record, of: use)
     }
     spec.task.container.mounts[index] = mount
     resolved.append(ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath))
+  }
+
+  private func findings(aboutCopy record: ClusterVolume, of use: Use) -> [Finding] {
+    var text = "\(use.text) is the \(record.placeText), "
+    text += record.hasData ? "with its data" : use.mount.hasContent ? "which starts with a copy of it" : "which is new"
+    var findings = [record.finding(record.hasData ? .dataKept : .dataNew, text)]
+    let isInTrash = plan.survey.nodes.values.flatMap(\.copies).contains { $0.name == record.name && $0.deletedAt != nil }
+    if isInTrash, !record.hasData {
+      let advice = "to use that: warren volume undelete \(record.name) --replace"
+      findings.append(record.finding(.dataLeftBehind, "earlier data of \(use.text) is in the trash; \(advice)"))
+    }
+    if use.spec.mode == .global, use.mount.hasContent {
+      let text = "\(use.text) is sent to one node only, and on the others the global service gets an empty directory"
+      findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
+    }
+    return findings
   }
 }
 

@@ -64,12 +64,12 @@ extension Deploy {
 extension RelativeMount {
   fileprivate init(_ wire: Warren_V1_RelativeMount, of spec: ServiceSpec) throws(WarrenError) {
     let origin = ClusterVolume.Origin(wire: wire.origin)
-    let isRelative = origin.path.hasPrefix(".") && origin.path.utf8.count <= 4096 && !origin.path.contains("\0")
+    let isRelative = [".", "~"].contains(origin.path.prefix(1)) && origin.path.utf8.count <= 4096
     let isBind = spec.task.container.mounts.contains { $0.target == wire.target && $0.kind == .bind }
     guard isRelative, isBind else {
       throw .invalid(
         "the relative mount at \(wire.target.quoted) of service \(spec.name) is not valid",
-        "it needs a bind mount with that target, and a path that begins with a dot", "correct the request")
+        "it needs a bind mount with that target, and a path that begins with . or ~", "correct the request")
     }
     self.init(target: wire.target, origin: origin)
     isFile = wire.file

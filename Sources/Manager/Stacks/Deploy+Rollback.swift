@@ -43,7 +43,7 @@ extension Deploy {
       throw Self.refusal(
         target,
         "volume \(lost) has been deleted, and its services would start empty; "
-          + "bring it back with 'warren volume undelete', 'warren volume import' or 'warren volume create'")
+          + "bring it back with 'warren volume undelete \(lost)', or with 'volume import' or 'volume create'")
     }
     for secret in target.secrets { try restore(secret, of: target, in: view, sealer) }
   }

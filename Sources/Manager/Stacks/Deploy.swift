@@ -87,7 +87,8 @@ package struct Deploy: Sendable {
     // The finding about a relative path says all that the one about its mount would.
     let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
     outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
-    outcome.findings += relative.findings
+    var seen: Set<Finding> = []
+    outcome.findings += relative.findings.filter { seen.insert($0).inserted }
     outcome.paths = relative.resolved
     return outcome
   }

@@ -138,7 +138,12 @@ struct StackCleanup {
     if unreachable.contains(where: { $0.nodeID.flatMap(view.node)?.state == .ready }) { return .waitsForNode }
     for volume in volumes {
       guard unwanted.contains(volume), !unreachable.contains(volume) else {
-        operation.findings.append(volume.keptFinding)
+        var kept = volume.keptFinding
+        if operation.deletesVolumes, let origin = volume.origin, !volume.isPath {
+          let path = origin.path.isEmpty ? "a relative path" : origin.path
+          kept.text += ", because it holds \(path); to delete it: warren volume delete \(volume.name)"
+        }
+        operation.findings.append(kept)
         continue
       }
       try transaction.discard(volume, now: now())

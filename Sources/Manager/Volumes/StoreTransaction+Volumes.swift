@@ -136,7 +136,8 @@ extension ClusterVolume {
     if isPath {
       throw WarrenError(
         .failedPrecondition,
-        "\(placeText) cannot be \(action); it is a path, whose files Warren does not keep; use it directly")
+        "\(placeText) cannot be \(action); it is a path, whose files Warren leaves to you; to use it on another node, "
+          + "stop its users, copy the files there, and run: warren volume release \(id)")
     }
     if options.isEmpty { return }
     throw WarrenError(

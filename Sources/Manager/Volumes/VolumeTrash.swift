@@ -109,7 +109,7 @@ extension StoreTransaction {
     }
     record.usedAt = now
     try makeCurrent(record, data: copy.dataID, on: node, now: now)
-    // An earlier anonymous volume stays, as after a failover.
-    return (record.id, [named].compactMap(\.self).filter { $0.dataID != copy.dataID })
+    for rival in rivals.compactMap({ view.volume($0.id) }) { try discard(rival, now: now) }
+    return (record.id, rivals + [named].compactMap(\.self).filter { $0.dataID != copy.dataID })
   }
 }

@@ -116,6 +116,8 @@ struct ComposeService {
       if dependency.hasToComplete { spec.startsAfterCompletion.append(resources.scoped(dependency.name)) }
     }
     let localTargets = Set(volumes.filter(\.isLocal).map(\.mount.target))
-    return DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
+    var declared = DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)
+    for volume in volumes { declared.homePaths[volume.mount.target] = volume.homePath }
+    return declared
   }
 }

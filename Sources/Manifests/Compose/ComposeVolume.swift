@@ -5,6 +5,8 @@ struct ComposeVolume {
   private(set) var mount = Mount(kind: .volume, target: "")
   /// Its source is a path on this machine.
   private(set) var isLocal = false
+  /// The source as it is written, if it begins with `~/`.
+  private(set) var homePath: String?
 
   /// SELinux labels, and hints for Docker Desktop's file sharing.
   private static let mootOptions = ["z", "Z", "cached", "delegated", "consistent", ""]
@@ -21,6 +23,7 @@ struct ComposeVolume {
     case .bind:
       if mount.source.isEmpty { throw value.error("the bind mount at \(mount.target) has no source; give one, or set the variable in it") }
       isLocal = !mount.source.hasPrefix("/")
+      if mount.source.hasPrefix("~/") { homePath = "~" + String(mount.source.dropFirst()).normalisedPath }
       mount.source = resources.reading.reader.absolute(value.scope?.path(mount.source) ?? mount.source)
       // A directory in the place of a socket or a device would keep its owner from starting, and neither holds data to pin to.
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }

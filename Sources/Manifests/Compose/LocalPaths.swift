@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 
 /// Turns the small read-only relative paths of Compose files into configs: docs/guides/compose.md has the rules.
 package struct LocalPaths {
@@ -12,22 +12,52 @@ package struct LocalPaths {
   private var secretNames: Set<String>
   private var secretBytes: Int
 
-  /// - Parameter recorded: the names of the cluster's records of relative paths.
-  package init(_ set: DocumentSet, recorded: Set<String> = []) {
+  /// What the cluster has that bears on relative paths.
+  package struct Records {
+    /// Of the records of relative paths.
+    package var names: Set<String> = []
+    package var origins: [ClusterVolume.Origin] = []
+    /// By the names of the deployed services.
+    package var configTargets: [String: [String]] = [:]
+
+    package init() {}
+  }
+
+  /// - Parameter records: nil while the managers keep none.
+  package init(_ set: DocumentSet, records: Records? = nil) {
     self.set = set
     secretNames = Set(set.secrets.map(\.name))
     secretBytes = set.secrets.reduce(0) { $0 + $1.data.count }
     let paths = set.relativePaths
     let written = Set(paths.filter { !$0.mount.readOnly }.map(\.mount.source))
     let aboveWritten = Set(written.flatMap(\.enclosingPaths))
-    for path in paths {
+    for var path in paths {
+      if let records { path.homePath = Self.homePath(of: path, in: set, records) }
       let enclosing = path.mount.source.enclosingPaths
       // What one service writes, another must see.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
-      // A fresh checkout must not hide the cluster's data behind an empty directory.
-      let isElsewhere = enclosing.contains { recorded.contains(path.origin(of: $0).name) } && !path.hasContent
-      if isWritten || isElsewhere || !sendAsConfigs(path) { mounted.append(path) }
+      let isRecorded = records.map { Self.isRecorded(path, $0) } ?? false
+      if isWritten || isRecorded || !sendAsConfigs(path) { mounted.append(path) }
     }
+  }
+
+  /// `~/x` is the same path from every checkout. 0.2.0 named it by the way there from the project's directory, and a
+  /// record that has such a name keeps it.
+  private static func homePath(of path: RelativePath, in set: DocumentSet, _ records: Records) -> String? {
+    var named = path
+    named.homePath = set.services[path.service].homePaths[path.mount.target]
+    let isNew = path.origin.path.hasPrefix("..") && !records.names.contains(path.origin.name)
+    return isNew || records.origins.contains(named.origin) ? named.homePath : nil
+  }
+
+  /// Whether the cluster has data in it, above it or below it, which this machine's files must not hide. Its writer
+  /// may be in a profile that is off, or may be gone. What already travels as configs goes on doing so.
+  private static func isRecorded(_ path: RelativePath, _ records: Records) -> Bool {
+    let travels = records.configTargets[path.serviceName]?.contains { $0.isWithin(path.mount.target) } == true
+    if travels, path.hasContent { return false }
+    let own = path.origin
+    return path.mount.source.enclosingPaths.contains { records.names.contains(path.origin(of: $0).name) }
+      || records.origins.contains { $0.project == own.project && !$0.path.isEmpty && $0.path.overlaps(path: own.path) }
   }
 
   /// - Returns: false when it is too large, or is more than files and directories.

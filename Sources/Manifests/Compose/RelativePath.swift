@@ -10,8 +10,12 @@ package struct RelativePath {
   package let mount: Mount
   let place: Place
   let project: ComposeProject?
+  /// The source as it is written, if that begins with `~/` and is its identity.
+  var homePath: String?
 
-  package var origin: ClusterVolume.Origin { origin(of: mount.source) }
+  package var origin: ClusterVolume.Origin {
+    homePath.map { .init(project: project?.name ?? "", path: $0) } ?? origin(of: mount.source)
+  }
 
   package var isFile: Bool {
     var status = stat()

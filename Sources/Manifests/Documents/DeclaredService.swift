@@ -9,6 +9,8 @@ package struct DeclaredService {
   package var localTargets: Set<String> = []
   /// Of the Compose file that it is from.
   var project: ComposeProject?
+  /// By target: the sources that begin with `~/`, as they are written.
+  var homePaths: [String: String] = [:]
 
   /// `compose.yaml:3:5`.
   package var position: String { place.description }

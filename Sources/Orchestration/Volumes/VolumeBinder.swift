@@ -267,6 +267,7 @@ package struct VolumeBinder {
     // On each further node a global service mounts what the first volume does.
     if task.slot == 0, let mark = name.lastIndex(of: "@"), let first = volumes[name[..<mark].lowercased()] {
       volume.options = first.options
+      volume.origin = first.origin
     }
     return volume
   }

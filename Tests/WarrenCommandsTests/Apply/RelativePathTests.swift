@@ -42,12 +42,23 @@ import WarrenProto
     }
   }
 
-  @Test(arguments: [("./empty", "./empty"), ("./data/db", "./data"), ("./data", ".")])
-  func `A read-only path without content here keeps its record`(path: String, recorded: String) async throws {
-    try await withStack(["\(path):/a:ro", "./conf:/b:ro"]) { set, _ in
-      let names = Set([recorded, "./conf"].map { ClusterVolume.Origin(project: "shop", path: $0).name })
-      #expect(LocalPaths(set, recorded: names).mounted.map(\.origin.path) == [path])
-      #expect(LocalPaths(set).mounted.isEmpty)
+  @Test(arguments: [("./empty", "./empty"), ("./data/db", "./data"), ("./conf", "./conf"), ("./conf", "./conf/db")])
+  func `A read-only path that has data in the cluster does not travel`(path: String, recorded: String) async throws {
+    try await withStack(["\(path):/a:ro"]) { set, _ in
+      var records = LocalPaths.Records()
+      #expect(LocalPaths(set, records: records).mounted.isEmpty)
+      records.origins = [ClusterVolume.Origin(project: "shop", path: recorded)]
+      #expect(LocalPaths(set, records: records).mounted.map(\.origin.path) == [path])
+    }
+  }
+
+  @Test func `A path that already travels goes on doing so`() async throws {
+    try await withStack(["./conf:/a:ro"]) { set, _ in
+      var records = LocalPaths.Records()
+      records.names = [ClusterVolume.Origin(project: "shop", path: "./conf").name]
+      #expect(LocalPaths(set, records: records).mounted.count == 1)
+      records.configTargets = ["shop_a": ["/a/site"]]
+      #expect(LocalPaths(set, records: records).mounted.isEmpty)
     }
   }
 
