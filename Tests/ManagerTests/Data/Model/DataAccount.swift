@@ -12,6 +12,8 @@ struct DataName: Hashable, CustomStringConvertible {
   static func volume(_ name: String) -> Self { Self(kind: .volume, scope: "", text: name) }
 
   var description: String { "\(kind) \(text)" + (scope.isEmpty ? "" : " of \(scope)") }
+  /// The stack, or the service outside a stack.
+  var project: Substring { scope.prefix(while: \.isLetter) }
   var isPath: Bool { kind == .path || kind == .relative }
 
   func overlaps(_ other: Self) -> Bool {

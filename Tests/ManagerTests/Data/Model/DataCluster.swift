@@ -211,9 +211,10 @@ final class DataCluster {
 
   func backUp() { backups.append(Backup(view: view, time: now, account: judge.account)) }
 
-  /// Nodes that the backup has under earlier names are removed.
+  /// Nodes that the backup has under earlier names are removed, and later backups are discarded.
   func restore(_ backup: Backup) throws {
     now = now + .seconds(1)
+    backups.removeAll { $0.time > backup.time }
     var old = backup.view
     old.index = view.index
     view = try Refounding(manager: "m1", runsContainers: false, now: now, backup: backup.time)(old)

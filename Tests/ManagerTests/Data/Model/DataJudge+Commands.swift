@@ -50,6 +50,7 @@ extension DataJudge {
       let named = change.after.services.map(\.spec.name).filter(words.contains)
       if finding.kind == .dataShared { sharers.insert(Set(named)) }
       if finding.kind == .dataMissing, words.contains("reads") { warnedReaders.formUnion(named) }
+      if finding.kind == .dataMissing, words.contains("exclude") { toldOfConstraint.formUnion(named) }
       if finding.kind == .dataMissing, words.contains("removed") { toldToRelease.formUnion(named) }
     }
     let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }
@@ -118,7 +119,10 @@ extension DataJudge {
   func uses(of service: ClusterService, upTo limit: Int? = nil) -> [DataUse] {
     let spec = service.spec
     guard let replicas = spec.mode.replicas else {
-      return machines.flatMap { account.uses(of: spec.task, service: spec.name, slot: 0, node: $0.id) }
+      let allowed = machines.filter { machine in
+        spec.task.placement.constraints.allSatisfy { $0.hasSuffix("==\(machine.number)") }
+      }
+      return allowed.flatMap { account.uses(of: spec.task, service: spec.name, slot: 0, node: $0.id) }
     }
     return (1...max(1, min(replicas, limit ?? replicas))).flatMap {
       account.uses(of: spec.task, service: spec.name, slot: $0, node: nil)
@@ -213,12 +217,16 @@ extension DataJudge {
 
   /// The operator has undeleted or adopted a directory.
   func noteReturn(of copy: VolumeCopy, on node: NodeID) {
+    for name in account.entries.keys where place(of: name)?.copy?.name == copy.name { account.entries[name] = nil }
     account.entries[.volume(copy.name)] = nil
     for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
       account.permits[marker] = nil
       // Its slot may be running elsewhere, with other data.
       let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
-      for name in names[marker] ?? [] { account.entries[name] = entry }
+      // 0.2.0 did not note whose an anonymous volume is, so it comes back as a named one.
+      for name in names[marker] ?? [] where name.kind != .anonymous || copy.owner != nil {
+        account.entries[name] = entry
+      }
     }
   }
 
@@ -257,8 +265,10 @@ extension DataJudge {
     for (name, entry) in account.entries {
       let old = backup.entries[name]
       let isSame = old?.marker == entry.marker
-      // A path's node is in the store only, so a restore undoes a release.
-      let isUndone = name.isPath && old != nil && !isSame
+      // A path's node is in the store only, so a restore undoes a release, a spread and `--use-local`.
+      let isUndone =
+        name.isPath && !isSame
+        && backup.entries.keys.contains { $0.kind == name.kind && $0.project == name.project && $0.text == name.text }
       let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
       account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
       if isUndone || isUntold { account.entries[name] = nil }

@@ -35,6 +35,8 @@ final class DataJudge {
   var awaitingDeploy: Set<String> = []
   /// Services that were told to release data of a removed node.
   var toldToRelease: Set<String> = []
+  /// Services that were told that their constraints exclude the node of their data.
+  var toldOfConstraint: Set<String> = []
   /// The services that have started with each name.
   var users: [DataName: Set<ServiceID>] = [:]
   var hasRestored = false
@@ -75,6 +77,7 @@ final class DataJudge {
     let task = container.task
     let uses = uses(of: task)
     let earlier = container.markers
+    let isOnlyData = uses.allSatisfy { $0.mayStayBehind && place(of: $0.name)?.machine !== machine }
     for use in uses where use.isWritten {
       guard let directory = container.directories[use.target] else { continue }
       let marker = machine.disk.markers[directory] ?? write(directory, on: machine)
@@ -88,10 +91,10 @@ final class DataJudge {
       if entry != nil { comparisons += 1 }
       if let entry, entry.marker != marker, !isLenient {
         try checkLoss(
-          of: use, entry, by: task, isOnlyData: uses.allSatisfy(\.mayStayBehind), isRestart: !earlier.isEmpty)
+          of: use, entry, by: task, isOnlyData: isOnlyData, isRestart: !earlier.isEmpty)
       }
       if entry == nil, !isLenient { try checkNesting(of: use, at: directory, on: machine, by: task) }
-      account.entries[use.name] = DataAccount.Entry(marker: marker)
+      account.entries[use.name] = DataAccount.Entry(marker: marker, wasOutOfReach: !machine.isConnected)
       names[marker, default: []].insert(use.name)
       users[use.name, default: []].insert(task.serviceID)
     }
@@ -113,8 +116,13 @@ final class DataJudge {
     throws
   {
     guard use.name.kind == .path, !use.mayStayBehind, !splitScopes.contains(use.name.scope) else { return }
-    let others = account.entries.keys.filter(use.name.overlaps).compactMap { place(of: $0) }
-    if others.isEmpty || others.contains(where: { $0.machine === machine }) { return }
+    let others = account.entries.filter { use.name.overlaps($0.key) && !$0.value.isUnknownToStore }
+    // Replicas that were asked to spread have a tree each, and any of them will do.
+    let isBeside = account.entries.keys.contains {
+      $0.kind == .path && $0.project == use.name.project && $0.text.overlaps(path: use.name.text)
+        && place(of: $0)?.machine === machine
+    }
+    if others.isEmpty || isBeside { return }
     throw DataViolation(.sameData, "\(task.displayName) gets \(use.name) apart from the paths above or below it")
   }
 
@@ -190,9 +198,10 @@ final class DataJudge {
     // Only the operator knows which node is a removed one, if several have the directory and none has noted it.
     let isAmbiguous = names.contains { $0.text.hasSuffix("device") || account.entries[$0] == nil }
     if isAmbiguous, toldToRelease.contains(name), task.status.message.hasSuffix("was removed") { return }
-    // The account does not tell which of a split path's directories holds the task on an excluded node.
+    // Data that the account does not follow may hold the task on an excluded node.
     let isSplit = account.splitPaths.contains { path in names.contains { $0.text.overlaps(path: path.text) } }
-    if isSplit, task.status.message.contains(": constraint ") { return }
+    let isUnknown = isSplit || names.contains { account.entries[$0] == nil } && toldOfConstraint.contains(name)
+    if isUnknown, task.status.message.contains(": constraint ") { return }
     let held = uses(of: task).filter { !$0.mayStayBehind }.map(\.name)
     let homes = account.entries.keys.filter { held.contains(where: $0.overlaps) }.compactMap { place(of: $0)?.machine }
     guard allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) else { return }

@@ -17,6 +17,8 @@ struct ModelDisk {
   private(set) var hiddenMarkers: [String: Marker] = [:]
   private var hiddenDirectories: Set<String> = []
   private var hiddenCopies: [VolumeCopy] = []
+  /// The notes that name the mount point.
+  private var hiddenNotes: Set<String> = []
 
   static func directory(of dataID: String) -> String { "\(volumesRoot)/\(dataID)" }
 
@@ -32,6 +34,11 @@ struct ModelDisk {
     return directories.contains(path) ? .empty : .missing
   }
 
+  /// Also if a reader has made it again, empty, below a mount point whose file system is not mounted.
+  func isMissing(_ path: String, notedAs dataID: String?) -> Bool {
+    state(of: path) == .missing || state(of: path) == .empty && hiddenNotes.contains(dataID ?? "")
+  }
+
   func survey(_ paths: Set<String>) -> NodeData {
     var data = NodeData()
     data.copies = copies.map { copy in
@@ -40,7 +47,9 @@ struct ModelDisk {
       return copy
     }
     data.copies += notes
-    for path in paths { data.paths[path] = state(of: path) }
+    for path in paths {
+      data.paths[path] = isMissing(path, notedAs: notes.last { $0.path == path }?.dataID) ? .missing : state(of: path)
+    }
     return data
   }
 
@@ -81,6 +90,7 @@ struct ModelDisk {
 
   mutating func unmount(_ point: String) {
     unmounted = point
+    hiddenNotes = Set(notes.filter { $0.path.isWithin(point) }.map(\.dataID))
     hiddenDirectories = directories.filter { $0.isWithin(point) }
     hiddenMarkers = markers.filter { $0.key.isWithin(point) }
     remove(point)
@@ -95,6 +105,7 @@ struct ModelDisk {
     directories.formUnion(hiddenDirectories)
     copies = hiddenCopies + copies.filter { new in !hiddenCopies.contains { $0.dataID == new.dataID } }
     unmounted = nil
+    hiddenNotes = []
     hiddenMarkers = [:]
     hiddenDirectories = []
     hiddenCopies = []

@@ -115,7 +115,9 @@ final class ModelMachine {
     let wasMounted = container.starts > 0 || task.status.hasMountedVolumes
     for binding in task.paths where bug != .makesMissingPaths {
       let hadData = !binding.isNew || wasMounted || disk.notes.contains { $0.dataID == binding.dataID }
-      if hadData, disk.state(of: binding.path) == .missing { return "\(binding.path) had data and is missing" }
+      if hadData, disk.isMissing(binding.path, notedAs: binding.dataID) {
+        return "\(binding.path) had data and is missing"
+      }
     }
     for binding in Self.bindings(of: task) where binding.options.isEmpty {
       let copy = disk.copy(binding.dataID)
