@@ -47,7 +47,7 @@ struct MountResolver {
       guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
         continue
       }
-      if case .node(let home, _) = home(of: service, slot: owner.slot), home != volume.nodeID { continue }
+      if let home = home(of: service, slot: owner.slot).node, home != volume.nodeID, view.node(home) != nil { continue }
       guard mayMount(owner.target, service) else { continue }
       found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
     }
@@ -65,7 +65,7 @@ struct MountResolver {
       guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
       let isPlaced = slots.allSatisfy { slot in
         slot > 0 && (mount.createsSource || volume != nil)
-          && records(of: mount, slot: slot, service).first?.nodeID != nil
+          && records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
       }
       if isPlaced { return [] }
       let nodes = view.nodes.filter { $0.roles.contains(.worker) && spec.allows($0.id, in: view) }

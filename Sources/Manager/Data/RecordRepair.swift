@@ -100,7 +100,7 @@ struct RecordRepair {
   }
 
   private func lastUse(of record: ClusterVolume) -> Timestamp {
-    max(record.usedAt ?? .epoch, survey.copy(of: record)?.usedAt ?? .epoch)
+    max(record.usedAt ?? .epoch, survey.copies { $0.dataID == record.dataID }.first?.usedAt ?? .epoch)
   }
 
   /// A slot may have returned to an earlier anonymous volume after the store's state.

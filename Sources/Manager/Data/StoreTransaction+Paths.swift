@@ -22,7 +22,11 @@ extension StoreTransaction {
   /// Moves the record of a path to the node that its machine has become.
   mutating func relocate(_ record: ClusterVolume, to node: NodeID, now: Timestamp) throws -> Finding {
     try stopUsers(of: [record], now: now)
-    if let old = record.nodeID { try unpin(record.lastUsers.map(\.service), from: old) }
+    for var service in Set(record.lastUsers.map(\.service)).compactMap(view.service(named:))
+    where !service.spec.task.pin {
+      service.pins = service.pins.mapValues { $0 == record.nodeID ? node : $0 }
+      try put(service)
+    }
     var moved = record
     moved.nodeID = node
     // Another service may have mounted the path under the node's new name already.

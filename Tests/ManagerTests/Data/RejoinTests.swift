@@ -45,4 +45,20 @@ import Testing
     try cluster.up(DataFile(DataService("wal", .path("/srv/db/wal")), stack: "blog"))
     #expect(cluster.nodes(of: "blog_wal") == ["n1r1"])
   }
+
+  @Test func aConstraintDoesNotTakeAServiceFromARenamedMachine() throws {
+    let db = DataService("db", .path("/srv/db"))
+    try cluster.up(DataFile(db), from: .on(1))
+    try cluster.rejoin(1)
+    let findings = try cluster.up(DataFile(db, machine: 2))
+    #expect(findings.text(.dataMissing).contains("/srv/db on node n1r1, which its constraints exclude"))
+    #expect(cluster.nodes(of: "shop_db").isEmpty)
+  }
+
+  @Test func aWriterThatWaitsForARemovedNodeCountsAsASecondWriter() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db"))), from: .on(1))
+    try cluster.rejoin(1)
+    let findings = try cluster.up(DataFile(DataService("agent", .path("/srv"), replicas: nil), stack: nil))
+    #expect(findings.text(.dataShared).contains("shop_db of stack shop"))
+  }
 }
