@@ -25,7 +25,7 @@ struct PathPlacement {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
     var findings: [Finding] = []
     for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
-    for service in services { try placeBindVolumes(of: service, in: &transaction) }
+    for service in services { findings += try placeBindVolumes(of: service, in: &transaction) }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
     for service in users { try reviewClaims(of: service, in: &transaction) }
     let view = transaction.view
@@ -48,7 +48,9 @@ struct PathPlacement {
   }
 
   /// A volume with `o=bind` goes to the node that has its directory.
-  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding]
+  {
+    var findings: [Finding] = []
     for mount in service.spec.task.namedVolumes {
       guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
         let path = volume.hostPath, MountResolver(transaction.view).home(of: service, slot: 1) == .anywhere
@@ -56,8 +58,15 @@ struct PathPlacement {
       let filled = survey.nodes(where: path, is: .hasContent)
       let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
       volume.nodeID = preferringLocal(found.filter { service.spec.allows($0, in: transaction.view) }).first
-      if volume.nodeID != nil { try transaction.put(volume) }
+      guard volume.nodeID != nil else { continue }
+      try transaction.put(volume)
+      let others = filled.filter { $0 != volume.nodeID }.prefix(5).map { "node \($0) has files in \(path) too" }
+      if others.isEmpty { continue }
+      let text = "\(service.spec.name) gets \(volume.placeText), but \(others.joined(separator: ", and "))"
+      let advice = "if the data is there, run 'warren volume release \(volume.name)' and add a constraint"
+      findings.append(volume.finding(.dataLeftBehind, "\(text); \(advice)"))
     }
+    return findings
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
@@ -253,6 +262,9 @@ struct PathPlacement {
       reasons += filled.map { "node \($0) has files in that path too" }
     }
     if wasRestored || !record.hasData { reasons += silent.map { "node \($0) could not be asked for that path" } }
+    if wasRestored, !isAlone, record.hasData, record.bindings == 0 {
+      reasons.append("the restored backup does not say which replica had it")
+    }
     if reasons.isEmpty { return findings }
     let text = "\(spec.name) gets \(record.placeText), but \(reasons.prefix(5).joined(separator: ", and ")); \(advice)"
     return findings + [record.finding(.dataLeftBehind, text)]

@@ -207,9 +207,14 @@ struct RelativePaths {
   }
 
   /// The directory stays known as an absolute path, which the plan then reports as left behind.
-  private func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+  private mutating func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
     guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
     let users = record.lastUsers.map(\.service)
+    // The plan knows only what a service has a claim on.
+    if users.isEmpty, record.hasData {
+      let text = "\(record.placeText) is left behind; to get it back, mount it on that node again"
+      findings.append(record.finding(.dataLeftBehind, text))
+    }
     try transaction.unpin(users, from: node)
     let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
     guard twins.isEmpty else { return try transaction.remove(record) }

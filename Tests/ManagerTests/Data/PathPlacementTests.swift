@@ -102,4 +102,18 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/mnt/db on node n1 is left behind"))
     #expect(try cluster.volume("n1:/mnt/db").hasData)
   }
+
+  @Test func aDeviceThatHasFilesOnSeveralNodesIsWarnedOf() throws {
+    let findings = try cluster.up(DataFile(DataService("db", .bindVolume("device"))), from: .on(2))
+    #expect(findings.text(.dataLeftBehind).contains("on node n2, but node n1 has files in /opt/device too"))
+  }
+
+  @Test func useLocalSaysWhatItLeavesBehindThoughNoServiceHasThat() throws {
+    let db = DataService("db", .path("./data"))
+    try cluster.up(DataFile(db), from: .on(1))
+    try cluster.down()
+    try cluster.up(DataFile(db, machine: 2))
+    let findings = try cluster.deploy(DataFile(db, machine: 2), from: .on(2), usesLocal: true)
+    #expect(findings.text(.dataLeftBehind).contains("/home/a/shop/data on node n1 is left behind"))
+  }
 }
