@@ -198,7 +198,7 @@ struct DataReport {
     if own.isEmpty { return [] }
     let undeclared = view.services.filter { !declared.contains($0.id) && !$0.deleting }
     let writers =
-      others.filter { $0.isWritten && !$0.record.id.rawValue.isEmpty }
+      others.filter(\.isWritten)
       + undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.unplacedWrites)
     let earlier =
       before.filter(\.isWritten) + declared.compactMap(base.service).flatMap(MountResolver(base).unplacedWrites)

@@ -72,4 +72,10 @@ import WarrenProto
     try cluster.upgrade()
     #expect(try cluster.up(second).text(.dataShared).contains("a_b shares its data"))
   }
+
+  @Test func sharingAVolumeIsWarnedOfBeforeItsFirstTask() throws {
+    try cluster.deploy(DataFile(DataService("one", .volume("data")), stack: nil))
+    let findings = try cluster.up(DataFile(DataService("two", .volume("data")), stack: nil))
+    #expect(findings.text(.dataShared) == "two writes to volume data, and so does service one")
+  }
 }
