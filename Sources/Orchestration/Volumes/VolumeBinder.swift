@@ -105,7 +105,7 @@ package struct VolumeBinder {
     }
     let pin = service(task.serviceID)?.pins[task.slot]
     demand.home = VolumeHome(of: task.spec, volumes: named, paths: anchors, pin: pin)
-    if demand.home == .anywhere, !names.isEmpty { followTies(of: names, &demand) }
+    if demand.home == .anywhere, !names.isEmpty { followTies(of: names, for: task, &demand) }
     demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
     return demand
   }
@@ -128,7 +128,7 @@ package struct VolumeBinder {
   }
 
   /// The volumes have no node yet. Another service may use one of them together with data that has.
-  private mutating func followTies(of names: [String], _ demand: inout Demand) {
+  private mutating func followTies(of names: [String], for task: ClusterTask, _ demand: inout Demand) {
     let ties = ties ?? makeTies()
     self.ties = ties
     let group = ties.group(of: names)
@@ -136,7 +136,12 @@ package struct VolumeBinder {
     let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
     let pin = anchors.isEmpty ? group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first : nil
     let home = VolumeHome(volumes: tied.filter { $0.owner == nil } + anchors, pin: pin)
-    if case .node = home { demand.home = home }
+    if case .node(let node, _) = home {
+      // Only its own earlier template ties them, so its new constraints win.
+      let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
+      let isFree = isOwn && !task.spec.placement.constraints.isEmpty
+      if isFree { demand.preferred = node } else { demand.home = home }
+    }
     demand.preferred = demand.preferred ?? tied.first { $0.owner != nil }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
   }

@@ -116,4 +116,10 @@ import Testing
     let findings = try cluster.deploy(DataFile(db, machine: 2), from: .on(2), usesLocal: true)
     #expect(findings.text(.dataLeftBehind).contains("/home/a/shop/data on node n1 is left behind"))
   }
+
+  @Test func aNewVolumeGoesWhereTheNewConstraintSays() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    try cluster.up(DataFile(DataService("db", .volume("files")), machine: 2))
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
+  }
 }
