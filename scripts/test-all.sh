@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated mutants standin e2e chaos faults containerd upgrade release lima package clone vm"
+all="test generated mutants data standin e2e chaos faults containerd upgrade release lima package clone vm"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 # Random runs use seed 1 and this seed, which changes with each commit.
@@ -49,6 +49,11 @@ for part in "${parts[@]}"; do
     mutants)
       step mutants-raft scripts/sim.sh mutants 2000
       step mutants-rollouts scripts/sim.sh rollout-mutants 2000
+      ;;
+    data)
+      build_once build-tests scripts/build-tests.sh "${build_flags[@]}"
+      step data-model env WARREN_DATA_SEEDS=1-2000 "$products/warrenPackageTests.xctest" \
+        --testing-library swift-testing --filter DataModelTests
       ;;
     standin)
       step standin-conformance test/lima/standin/conformance.sh

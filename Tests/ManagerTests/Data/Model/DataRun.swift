@@ -7,7 +7,7 @@ struct DataRun {
   let steps: [DataStep]
   let cluster: DataCluster
   private(set) var violation: DataViolation?
-  /// The kinds of the steps that were not refused.
+  /// The steps that were not refused.
   private(set) var performed: [DataStep] = []
 
   init(seed: UInt64, bug: SeededDataBug? = nil) throws {

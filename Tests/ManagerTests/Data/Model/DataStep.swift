@@ -31,8 +31,10 @@ enum DataStep: Hashable {
   /// Nil for as long as something happens.
   case wait(seconds: Int?)
 
+  static let kinds = 23
+
   /// `deploy`.
-  var kind: String { String("\(self)".prefix(while: \.isLetter)) }
+  var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
 
   /// - Throws: a `WarrenError` when the command is refused.
   func perform(on cluster: DataCluster) throws {

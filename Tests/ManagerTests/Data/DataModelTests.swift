@@ -1,0 +1,53 @@
+import Foundation
+import Testing
+
+/// A random operator against the managers' real decisions: docs/design/data.md.
+///
+/// `WARREN_DATA_SEEDS=7` replays one seed, and `WARREN_DATA_SEEDS=1-2000` runs many.
+@Suite struct DataModelTests {
+  private static let seeds: ClosedRange<UInt64> = {
+    let text = ProcessInfo.processInfo.environment["WARREN_DATA_SEEDS"] ?? "1-100"
+    let bounds = text.split(separator: "-").compactMap { UInt64($0) }
+    return (bounds.min() ?? 1)...(bounds.max() ?? 1)
+  }()
+
+  /// Making a trace short takes many runs.
+  private static let mostTraces = 12
+
+  @Test func theRulesHoldForEverySeed() throws {
+    var traces = 0
+    var comparisons = 0
+    var kinds: Set<String> = []
+    for seed in Self.seeds {
+      let run = try DataRun(seed: seed)
+      comparisons += run.cluster.judge.comparisons
+      if kinds.count < DataStep.kinds { kinds.formUnion(run.performed.map(\.kind)) }
+      guard let violation = run.violation else { continue }
+      traces += 1
+      let trace = traces <= Self.mostTraces ? try run.shortestTrace() : ""
+      Issue.record("WARREN_DATA_SEEDS=\(seed) breaks \"\(violation)\"\n\(trace)")
+    }
+    // A planner that refused every command would break no rule.
+    guard Self.seeds.count >= 100 else { return }
+    #expect(kinds.count == DataStep.kinds, "only \(kinds.sorted()) have succeeded")
+    #expect(comparisons >= 10 * Self.seeds.count)
+  }
+
+  @Test func aSeedReplays() throws {
+    for seed in Self.seeds.prefix(3) {
+      #expect(try DataRun(seed: seed).cluster.starts == DataRun(seed: seed).cluster.starts, "seed \(seed)")
+    }
+  }
+
+  /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
+  @Test(arguments: SeededDataBug.allCases) func theJudgeCatches(_ bug: SeededDataBug) throws {
+    let known: [SeededDataBug: UInt64] = [
+      .dropsClaims: 5, .skipsVerification: 7, .prunesByUsers: 22, .deletesCopies: 28, .hidesVolumeNote: 3,
+      .makesMissingPaths: 2, .makesMissingVolumes: 8,
+    ]
+    let seed = try (known[bug, default: 1]...200).first { seed in
+      try DataRun(seed: seed, bug: bug).violation != nil && DataRun(seed: seed).violation == nil
+    }
+    #expect(seed != nil)
+  }
+}
