@@ -79,7 +79,9 @@ extension ManagerAPI {
       }
       try transaction.put(service)
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
-      return (service, isRollback ? try dataPlan(survey).apply(to: [service.id], in: &transaction) : [])
+      var plan = dataPlan(survey)
+      plan.remakesPaths = false
+      return (service, isRollback ? try plan.apply(to: [service.id], in: &transaction) : [])
     }
     let view = store.view
     return .with {

@@ -13,7 +13,7 @@ extension ManagerAPI {
 
     /// The one with this id, else those with this name. The one that was deleted last comes first.
     func find(_ text: String) -> [(node: NodeID, copy: VolumeCopy)] {
-      let byID = entries.filter { $0.copy.dataID == text }
+      let byID = entries.filter { $0.copy.dataID == text.asDataID }
       let found = byID.isEmpty ? entries.filter { $0.copy.name.lowercased() == text.lowercased() } : byID
       return found.sorted { $0.copy.deletedAt ?? .epoch > $1.copy.deletedAt ?? .epoch }
     }
@@ -78,7 +78,9 @@ extension ManagerAPI {
     guard let (node, copy) = found.first(where: { !$0.copy.isEmpty }) ?? found.first else {
       let silent = trash.silent.map { "; node \($0) did not answer" }.joined()
       throw WarrenError(
-        .notFound, "the trash has no volume \(request.id.quoted)\(silent); see: warren volume list --deleted")
+        .notFound,
+        "the trash has no volume \(request.id.quoted)\(silent); it keeps data for 7 days, unless its disk runs short; "
+          + "see: warren volume list --deleted")
     }
     let name = request.name.isEmpty ? nil : request.name
     // What a deploy has made empty since is not worth a refusal.
@@ -98,6 +100,7 @@ extension ManagerAPI {
       var response = Warren_V1_UndeleteVolumeResponse()
       let notes = await dispose(of: replaced, toTrash: true)
       if !isRivalEmpty { response.notes = notes }
+      response.notes += store.view.conflicts(ofUsersOf: id)
       response.volume = try answer(id)
       return response
     }.value
@@ -129,7 +132,7 @@ extension ManagerAPI {
     let trash = await trash(in: view, withSizes: request.sizes)
     let all = trash.entries.map { node, copy in
       var answer = copy.wire
-      answer.id = copy.dataID
+      answer.id = view.id(ofDirectory: copy.dataID)
       answer.nodeID = node.rawValue
       return answer
     }

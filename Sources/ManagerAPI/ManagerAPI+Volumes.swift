@@ -17,7 +17,9 @@ extension ManagerAPI {
       return copies.flatMap { node, copies in
         copies.filter { !known.contains("\(node)/\($0.dataID)") && !view.knows(data: $0.dataID, on: node) }.map { copy in
           var answer = copy.wire
-          (answer.id, answer.nodeID, answer.unknown) = (copy.dataID, node.rawValue, true)
+          answer.id = view.id(ofDirectory: copy.dataID)
+          answer.nodeID = node.rawValue
+          answer.unknown = true
           return answer
         }
       }
@@ -114,7 +116,8 @@ extension ManagerAPI {
 
   /// By its id only: several may have one name.
   func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
-    let found = await inventory(of: Array(store.view.nodes), data: id, withSizes: withSizes).unknown(in: try await currentView())
+    let inventory = await inventory(of: Array(store.view.nodes), data: id.asDataID, withSizes: withSizes)
+    let found = inventory.unknown(in: try await currentView())
     if found.count == 1, let volume = found.first { return volume }
     throw WarrenError(.notFound, "volume \(id.quoted) does not exist; an unknown volume is named by its id; see: warren volume list")
   }
@@ -148,6 +151,17 @@ extension ManagerAPI {
     answer.missing = copy == nil && volume.hasData
     return answer
   }
+}
+
+extension StoreView {
+  /// The id under which an unknown or deleted directory is listed. It must not be that of a volume.
+  func id(ofDirectory dataID: String) -> String {
+    volume(VolumeID(dataID)) == nil ? dataID : dataID + VolumeCopy.idSuffix
+  }
+}
+
+extension String {
+  var asDataID: String { hasSuffix(VolumeCopy.idSuffix) ? String(dropLast(VolumeCopy.idSuffix.count)) : self }
 }
 
 extension ClusterTask {

@@ -145,7 +145,7 @@ package struct VolumeDirectories: Sendable {
       }
     } catch let error as WarrenError where error.code == .resourceExhausted {
       guard let advice = await trash.advice() else { throw error }
-      throw WarrenError(.resourceExhausted, "\(error.message); \(advice)", cause: error)
+      throw WarrenError(.resourceExhausted, "\(error.message); \(advice)")
     }
     return remarks
   }

@@ -67,6 +67,9 @@ package actor VolumeMounter {
   package func makeDirectory(_ path: String) async throws {
     try await limited(path, "the file system of \(path)") {
       guard access(path, F_OK) != 0 else { return }
+      if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) {
+        throw WarrenError(.failedPrecondition, "\(path) is a link to \(target), which is missing; mount or create that")
+      }
       do { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755]) } catch {
         throw WarrenError(.failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }

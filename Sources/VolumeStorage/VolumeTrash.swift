@@ -96,7 +96,7 @@ package struct VolumeTrash: Sendable {
     guard let largest = copies.max(by: { $0.sizeBytes ?? 0 < $1.sizeBytes ?? 0 }) else { return nil }
     let bytes = copies.compactMap(\.sizeBytes).reduce(0, +)
     return "its trash holds \(bytes > 0 ? ByteCount.text(bytes) : "data") (see: warren volume list --deleted); "
-      + "'warren volume delete --now \(largest.dataID)' frees the space of \(largest.name)"
+      + "'warren volume delete --now \(largest.dataID)\(VolumeCopy.idSuffix)' frees the space of \(largest.name)"
   }
 
   private static func age(at path: String) -> Duration? {

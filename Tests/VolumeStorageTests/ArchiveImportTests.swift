@@ -132,7 +132,7 @@ struct ArchiveImportTests {
     try await node.directories.trash.add(VolumeCopy(dataID: "old", name: "logs"))
     let error = await #expect(throws: WarrenError.self) { try await load("tar -c in | \(filter)") }
     #expect(error?.message.contains("disk is full") == true, "\(error?.message ?? "")")
-    #expect(error?.message.contains("warren volume delete --now old") == true)
+    #expect(error?.message.contains("warren volume delete --now old.data") == true)
     #expect(try await node.shell("ls volumes") == "old.trash\n")
   }
 }

@@ -54,6 +54,8 @@ struct DeployTarget {
   }
 
   private func adaptPaths(of declared: DocumentSet) throws -> Adapted {
+    var declared = declared
+    if localNode == nil { declared.noteAbsolutePathsOfProject() }
     let paths = LocalPaths(declared, records: keepsDataRecords ? recordedPaths : nil)
     if keepsDataRecords { return Adapted(set: paths.set, paths: paths.mounted) }
     let placement = try LegacyPathPlacement(

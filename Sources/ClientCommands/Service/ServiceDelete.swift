@@ -28,7 +28,7 @@ struct ServiceDelete: AsyncParsableCommand {
       // A name that is wrong is found out before anything is deleted.
       var services: [Warren_V1_Service] = []
       for name in names { services.append(try await client.service(name, options.callOptions)) }
-      let all = try await client.volumesIfAny(options.callOptions)
+      let all = try await client.volumesIfAny(paths: true, options.callOptions)
       for service in services {
         try await delete(service, client)
         let used = all.filter { $0.services.contains(service.spec.name) || $0.owner.serviceID == service.id }

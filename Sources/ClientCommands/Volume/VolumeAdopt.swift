@@ -18,9 +18,19 @@ struct VolumeAdopt: AsyncParsableCommand {
 
   func run() async throws {
     let request = Warren_V1_AdoptVolumeRequest.with { ($0.id, $0.name, $0.requestID) = (id, name, RequestRecord.ID.random().rawValue) }
-    let volume = try await options.withClient { client in
-      try await client.call(needing: .volumes) { try await $0.adoptVolume(request, options: options.callOptions) }.volume
+    let (before, volume) = try await options.withClient { client in
+      let before = try await client.allVolumes(options.callOptions).volumes
+      let answer = try await client.call(needing: .volumes) {
+        try await $0.adoptVolume(request, options: options.callOptions)
+      }
+      return (before, answer.volume)
     }
     try format.print(volume, id: volume.id, text: "✓ Volume adopted on \(volume.nodeID): \(volume.name)\n")
+    guard let old = before.first(where: { $0.id == volume.id }), old.hasData_p, old.dataID != volume.dataID else { return }
+    var notes = ["the data that it had stays on node \(old.nodeID); to go back: warren volume adopt \(old.dataID)"]
+    if old.nodeID != volume.nodeID, !volume.services.isEmpty {
+      notes.append("a user that has other data on node \(old.nodeID) waits until all of it is on one node")
+    }
+    Terminal.notes(notes)
   }
 }

@@ -38,7 +38,9 @@ struct VolumeDelete: AsyncParsableCommand {
       where error.code == .notFound
     {
       let trash = (try? await client.deletedVolumes(options.callOptions).volumes) ?? []
-      let found = trash.filter { $0.id == name || $0.name.lowercased() == name.lowercased() }
+      let found = trash.filter {
+        [$0.id, $0.dataID + VolumeCopy.idSuffix].contains(name) || $0.name.lowercased() == name.lowercased()
+      }
       guard let volume = found.first else { throw error }
       guard now else {
         throw WarrenError(.notFound, "volume \(name) is in the trash already; to free its space, add --now")

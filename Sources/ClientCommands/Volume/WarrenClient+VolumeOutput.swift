@@ -13,7 +13,8 @@ extension WarrenClient {
     for volume in volumes {
       let answer = isUnwanted(volume) ? try await deleteVolume(volume, now: now, options) : nil
       let place = volume.nodeID.isEmpty ? "" : " on node \(volume.nodeID)"
-      Terminal.note("note: volume \(volume.name)\(place) \(answer != nil ? "was deleted" : "is kept")")
+      let subject = volume.path.isEmpty ? "volume \(volume.name)" : volume.path
+      Terminal.notes(["\(subject)\(place) \(answer != nil ? "was deleted" : "is kept")"])
       answer?.printNotes(about: volume)
     }
   }

@@ -18,6 +18,10 @@ package struct VolumeCopy: Hashable, Sendable {
   /// How long the trash keeps a directory, unless the disk runs short.
   package static let trashPeriod = Duration.seconds(7 * 24 * 3600)
 
+  /// A volume's first directory has the volume's id. With this suffix an id names the directory, and never the volume,
+  /// which may have other data by now.
+  package static let idSuffix = ".data"
+
   package init(dataID: String, name: String, sizeBytes: Int64? = nil) {
     self.dataID = dataID
     self.name = name

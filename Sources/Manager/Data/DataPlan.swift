@@ -11,6 +11,8 @@ package struct DataPlan: Sendable {
   let now: Timestamp
   /// Nodes whose data the command gives up.
   var abandoned: Set<NodeID> = []
+  /// False for scaling and rollbacks, with which nobody means to start afresh.
+  package var remakesPaths = true
 
   /// They have to fit one answer, together with the services.
   private static let mostFindings = 500
@@ -74,6 +76,17 @@ package struct DataPlan: Sendable {
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
+        let revisions = transaction.view.tasks(using: [record]).filter { $0.status.state == .running }.map {
+          (own: $0.revision, wanted: transaction.view.service($0.serviceID)?.revision)
+        }
+        // A task that stays still has the directory that it mounted.
+        let isHeld = revisions.contains { $0.own == $0.wanted }
+        guard remakesPaths, !isHeld, service.spec.mode.replicas != 0 else {
+          let advice = "mount its disk, or start empty with: warren service update \(data.service) --force"
+          let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
+          findings.append(record.finding(.dataMissing, text))
+          continue
+        }
         try transaction.stopUsers(of: [record], now: now)
         record.dataID = VolumeID.random().rawValue
         record.hasData = false
@@ -96,6 +109,7 @@ extension DataPlan {
   ) throws -> [Finding] {
     var plan = self
     if releasingPins { plan.abandoned = try transaction.releasePaths(of: id, now: now) }
+    if transaction.base.service(id)?.revision == transaction.view.service(id)?.revision { plan.remakesPaths = false }
     let findings = try plan.apply(to: [id], in: &transaction)
     let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
     return findings.filter { $0.kind != .dataKept || !isSameTemplate }
@@ -127,6 +141,7 @@ extension DataPlan {
     }
     var plan = self
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
+    plan.remakesPaths = false
     let findings = try plan.apply(to: ids, in: &transaction)
     for service in ids.compactMap(transaction.view.service) { try transaction.view.checkVolumes(of: service) }
     return findings.filter { $0.kind != .dataKept }

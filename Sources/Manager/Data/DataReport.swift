@@ -129,14 +129,21 @@ struct DataReport {
     }
     let waits = record.owner == nil || survey.lacks(record)
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
-    guard isExcluded else { return record.finding(.dataMissing, text) }
+    guard isExcluded else {
+      guard waits, record.nodeID.flatMap(view.node)?.state != .ready else { return record.finding(.dataMissing, text) }
+      let relative = record.isPath ? record.origin?.path : nil
+      let way = relative.map { "deploy with --use-local \($0.isEmpty ? "PATH" : $0)" }
+      let release = "run: warren volume release \(record.isPath ? record.id.rawValue : record.name)"
+      return record.finding(.dataMissing, "\(text); to give that data up, \(way ?? release)")
+    }
     let move = record.isPath ? "copy the files there, and run: warren volume release \(record.id)" : nil
-    return record.finding(.dataMissing, "\(text); to run it elsewhere, \(move ?? "run: warren volume move \(record.name)")")
+    return record.finding(
+      .dataMissing, "\(text); to run it elsewhere, \(move ?? "run: warren volume move \(record.name)")")
   }
 
   private func problem(with record: ClusterVolume) -> String? {
     guard let id = record.nodeID else { return nil }
-    guard let node = view.node(id) else { return "which was removed; 'warren volume release' gives the data up" }
+    guard let node = view.node(id) else { return "which was removed" }
     if node.state != .ready { return "which is down" }
     guard !record.isPath, survey.lacks(record) else { return nil }
     return survey.copy(of: record) == nil
@@ -162,7 +169,9 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.owner != nil || isOfCreated($0)) }.map { ($0, nil) }
+    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.owner != nil || isOfCreated($0)) }.map {
+      ($0, nil)
+    }
     var seen: Set<VolumeID> = []
     return candidates.compactMap { old, mount in
       let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old

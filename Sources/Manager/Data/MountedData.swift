@@ -107,7 +107,9 @@ struct MountResolver {
     let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
     guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }
     let further = slot > 0 ? [] : view.nodes.map(\.id).sorted().compactMap { view.volume(named: "\(name)@\($0)") }
-    return [view.volume(named: name) ?? ClusterVolume(id: "", name: name)] + further
+    let first = view.volume(named: name) ?? ClusterVolume(id: "", name: name)
+    // A node mounts its own, also if the first has been moved there.
+    return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
   }
 }
 

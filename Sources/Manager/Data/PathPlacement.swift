@@ -53,8 +53,11 @@ struct PathPlacement {
     var findings: [Finding] = []
     for mount in service.spec.task.namedVolumes {
       guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
-        let path = volume.hostPath, MountResolver(transaction.view).home(of: service, slot: 1) == .anywhere
+        let path = volume.hostPath
       else { continue }
+      // If the slot's other data is on a node without the directory, this makes the conflict show.
+      let home = MountResolver(transaction.view).home(of: service, slot: 1).node
+      if home != nil, survey.state(of: path, on: home) != .missing { continue }
       let filled = survey.nodes(where: path, is: .hasContent)
       let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
       volume.nodeID = preferringLocal(found.filter { service.spec.allows($0, in: transaction.view) }).first
@@ -103,7 +106,12 @@ struct PathPlacement {
     let claimed = paths.sorted().flatMap { records[$0] }.filter { $0.hasUser(name) }
     // A constraint that is mistyped in a running service must not start it empty.
     let pins = transaction.view.service(service.id)?.pins ?? [:]
-    let held = Set(claimed.filter(\.hasData).compactMap(\.nodeID)).intersection(pins.values)
+    // But to copy the files and change the constraint is how a path is moved.
+    let uncopied = claimed.filter { record in
+      let isUsable = usableNodes(for: Claimant(service: service, slot: 0), record.path, in: transaction.view)
+      return record.hasData && !survey.nodes(where: record.path, is: .hasContent).contains(where: isUsable)
+    }
+    let held = Set(uncopied.compactMap(\.nodeID)).intersection(pins.values)
     for var record in claimed {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
@@ -200,7 +208,9 @@ struct PathPlacement {
   /// Where any service has had the path, or a node has content in it.
   private func knownNodes(of path: String, for claimant: Claimant, in view: StoreView) -> [NodeID] {
     let recorded = recordedNodes(of: path, for: claimant, in: view) {
-      $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil
+      // Without users it was released, which counts while its node is lost.
+      let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
+      return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }
     let records = PathRecords(view.volumes)
     let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))

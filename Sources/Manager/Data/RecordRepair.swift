@@ -47,7 +47,10 @@ struct RecordRepair {
         }
         findings += try repair(record, in: &transaction)
       }
-      if occasion == .restore { findings += try followFailbacks(of: service, in: &transaction) }
+      if occasion == .restore {
+        findings += try followFailbacks(of: service, in: &transaction)
+        findings += try noteNewerPaths(of: service, in: &transaction)
+      }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
     }
     return findings
@@ -97,6 +100,24 @@ struct RecordRepair {
     if found.copy.dataID == record.dataID { return view.node(node) == nil && occasion == .deploy }
     // A spare copy of an interrupted move is as old as the record. It counts only if the original is known to be gone.
     return wasRestored && (survey.lacks(record) ? found.usedAt >= recorded : found.usedAt > recorded)
+  }
+
+  /// A node does not know which service used a path, so the task stays, and only says that it may have old data.
+  private func noteNewerPaths(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    var findings: [Finding] = []
+    for var task in transaction.view.tasks(ofService: service.id) where task.desiredState == .running && task.slot > 0 {
+      for record in task.paths.compactMap({ transaction.view.volume($0.volumeID) }) {
+        let recorded = Set(PathRecords(transaction.view.volumes)[record.path].compactMap(\.nodeID))
+        let others = survey.copies { $0.path == record.path }.filter { !recorded.contains($0.node) }
+        guard let other = others.first, other.usedAt > lastUse(of: record) else { continue }
+        task.volumeNote =
+          "node \(other.node) has used \(record.path) since the restored backup; if that is this service's data, "
+          + "deploy it with a constraint for that node"
+        findings.append(record.finding(.dataLeftBehind, "\(task.displayName): \(task.volumeNote)"))
+      }
+      try transaction.put(task)
+    }
+    return findings
   }
 
   private func lastUse(of record: ClusterVolume) -> Timestamp {

@@ -41,6 +41,8 @@ struct RelativePaths {
   static let constraint = "node.id=="
   /// On the record of a copy that holds one file, since a later checkout may lack it.
   static let fileLabel = "io.warren.path.file"
+  /// On the record of a directory that another one has replaced: the relative path that it was.
+  static let formerLabel = "io.warren.path.former"
   /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
   static let nestsLabel = "io.warren.path.nests"
 
@@ -220,6 +222,7 @@ struct RelativePaths {
     guard twins.isEmpty else { return try transaction.remove(record) }
     var record = record
     record.name = record.path
+    record.labels[Self.formerLabel] = record.origin?.path
     record.origin = nil
     try transaction.put(record)
   }
@@ -248,13 +251,20 @@ struct RelativePaths {
       if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
       // The client sends the first copy to this node, so it has to be that of the inner ones.
       record.nodeID = inner.lazy.compactMap(\.record.nodeID).first
+      if let stray {
+        record.nodeID = stray.node
+        record.dataID = stray.copy.dataID
+        record.usedAt = stray.copy.usedAt
+        record.hasData = true
+        findings.append(record.finding(.dataFound, "node \(stray.node) has the data of \(use.text); it is used"))
+      }
     }
     record.name = use.origin.name
     record.origin = use.origin
     try record.validate()
     try transaction.put(record)
     let created = ObjectName(.volume, record.name)
-    if !record.isPath { findings.append(Finding(.created, created)) }
+    if !record.isPath, stray == nil { findings.append(Finding(.created, created)) }
     return record
   }
 
@@ -320,7 +330,9 @@ struct RelativePaths {
     var text = "\(use.text) is the \(record.placeText), "
     text += record.hasData ? "with its data" : use.mount.hasContent ? "which starts with a copy of it" : "which is new"
     var findings = [record.finding(record.hasData ? .dataKept : .dataNew, text)]
-    let isInTrash = plan.survey.nodes.values.flatMap(\.copies).contains { $0.name == record.name && $0.deletedAt != nil }
+    let isInTrash = plan.survey.nodes.values.flatMap(\.copies).contains {
+      $0.name == record.name && $0.deletedAt != nil
+    }
     if isInTrash, !record.hasData {
       let advice = "to use that: warren volume undelete \(record.name) --replace"
       findings.append(record.finding(.dataLeftBehind, "earlier data of \(use.text) is in the trash; \(advice)"))
@@ -330,6 +342,31 @@ struct RelativePaths {
       findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
     }
     return findings
+  }
+}
+
+extension Deploy.Service {
+  /// Turns the mounts of an earlier deploy back into relative paths, where those are other directories by now.
+  mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
+    let constraints = spec.task.placement.constraints
+    let former = view.volumes.filter { record in
+      record.labels[RelativePaths.formerLabel] != nil && record.origin == nil
+        && record.lastUsers.contains { $0.stack == stack }
+        && constraints.contains(RelativePaths.constraint + (record.nodeID?.rawValue ?? ""))
+    }
+    for mount in spec.task.container.mounts {
+      guard let path = mount.dataPath,
+        let record = former.filter({ path.isWithin($0.path) }).max(by: { $0.path < $1.path }),
+        let relative = record.labels[RelativePaths.formerLabel], let node = record.nodeID,
+        view.volumes.contains(where: { $0.origin == .init(project: stack, path: relative) })
+      else { continue }
+      let origin = ClusterVolume.Origin(project: stack, path: relative + path.dropFirst(record.path.count))
+      relativeMounts.append(RelativeMount(target: mount.target, origin: origin))
+      let isStillHeld = spec.task.container.mounts.compactMap(\.dataPath).contains { other in
+        view.volumes.contains { $0.origin != nil && $0.nodeID == node && $0.isPath && other.isWithin($0.path) }
+      }
+      if !isStillHeld { spec.task.placement.constraints.removeAll { $0 == RelativePaths.constraint + node.rawValue } }
+    }
   }
 }
 

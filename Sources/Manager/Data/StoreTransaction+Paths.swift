@@ -55,6 +55,15 @@ extension StoreTransaction {
     var lost = Set(view.nodes.map(\.id).filter(view.isLost))
     for var record in view.volumes where record.isPath {
       guard let node = record.nodeID, view.isLost(node) else { continue }
+      let constraint = RelativePaths.constraint + node.rawValue
+      if let origin = record.origin, !origin.path.isEmpty, record.hasUser(name),
+        view.service(id)?.spec.task.placement.constraints.contains(constraint) == true
+      {
+        throw WarrenError(
+          .failedPrecondition,
+          "service \(name) has \(origin.path) on node \(node); nothing was changed; "
+            + "to give that up, deploy its Compose file with --use-local \(origin.path) first")
+      }
       lost.insert(node)
       record.removeUser(name)
       try put(record)

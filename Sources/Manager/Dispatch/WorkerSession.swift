@@ -108,7 +108,8 @@ struct NodeChanges {
       // A task that has ended no longer needs its secrets and networks.
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
       if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec, was.isStandby == new.isStandby,
-        was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes
+        was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes,
+        was.paths == new.paths, was.awaitsVerification == new.awaitsVerification
       {
         return
       }

@@ -124,7 +124,8 @@ extension OperationContext {
           let advice =
             transaction.view.node(location.node) == nil
             ? "it is volumes/\(location.dataID) in that machine's data directory"
-            : "if 'warren volume list' shows it as unknown, run: warren volume delete --now \(location.dataID)"
+            : "if 'warren volume list' shows it as unknown, run: "
+              + "warren volume delete --now \(location.dataID)\(VolumeCopy.idSuffix)"
           let text = "node \(location.node) may still have a copy of volume \(location.volume); \(advice)"
           operation.findings.append(Finding(.dataLeft, volume, on: location.node, text: text))
         }

@@ -29,7 +29,9 @@ extension Deploy {
       let old = view.service(named: spec.name)
       if old?.deleting == true { throw Self.refusal(target, "service \(spec.name) is still being deleted; try again") }
       let version = old?.meta.version ?? 0
-      return Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
+      var service = Service(spec: Self.releasingTakenPorts(of: spec, in: view), version: version, newID: newID())
+      service.followReplacedPaths(ofStack: stack.name, in: view)
+      return service
     }
     // A service that was only given the stack's label is no part of any deploy.
     let deployed = current?.images ?? [:]

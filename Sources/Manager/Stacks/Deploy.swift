@@ -72,7 +72,8 @@ package struct Deploy: Sendable {
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
     let local = localNode.flatMap(transaction.view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
-    let plan = DataPlan(survey: context.survey, localNode: local, now: context.now)
+    var plan = DataPlan(survey: context.survey, localNode: local, now: context.now)
+    plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
       if !service.spec.task.container.mounts.isEmpty { try transaction.adoptData(of: service.id) }
     }

@@ -142,6 +142,8 @@ struct StackCleanup {
         if operation.deletesVolumes, let origin = volume.origin, !volume.isPath {
           let path = origin.path.isEmpty ? "a relative path" : origin.path
           kept.text += ", because it holds \(path); to delete it: warren volume delete \(volume.name)"
+        } else if operation.deletesVolumes, !volume.isPath, let user = users[volume.id]?.first {
+          kept.text += ", because service \(user) uses it"
         }
         operation.findings.append(kept)
         continue
@@ -151,7 +153,7 @@ struct StackCleanup {
       if let location, volume.hasData || isConnected(location.node) {
         operation.garbage.append(location)
       }
-      let text = "\(volume.placeText) was deleted"
+      let text = "\(volume.placeText) was deleted" + (volume.options.isEmpty ? "" : "; what it mounted stays")
       operation.findings.append(Finding(.deleted, ObjectName(.volume, volume.name), on: volume.nodeID, text: text))
     }
     if let volume = unreachable.first {

@@ -102,6 +102,15 @@ extension StoreView {
     }
   }
 
+  /// For people: the slots that wait because this volume is not where their other data is.
+  package func conflicts(ofUsersOf id: VolumeID) -> [String] {
+    let resolver = MountResolver(self)
+    return (volumeUsers()[id] ?? []).compactMap(service(named:)).compactMap { service in
+      guard case .conflict(let reason) = resolver.home(of: service, slot: 1) else { return nil }
+      return "\(service.spec.name) waits, because \(reason); bring them together with 'warren volume move'"
+    }
+  }
+
   /// - Throws: `failedPrecondition` when it is up and runs pinned tasks, unless that is forced.
   package func volumeNotes(forRemovalOf node: ClusterNode, force: Bool) throws(WarrenError) -> [String] {
     let names = volumes.filter { $0.nodeID == node.id }.map(\.name).sorted()

@@ -67,7 +67,7 @@ extension DataLocation {
         + "to get it back: warren volume undelete \(dataID) --replace"
     case .left(let reason):
       "node \(node) still has the data of volume \(volume), because \(reason); "
-        + "it is listed as unknown; to delete it: warren volume delete --now \(dataID)"
+        + "it is listed as unknown; to delete it: warren volume delete --now \(dataID)\(VolumeCopy.idSuffix)"
     }
   }
 }

@@ -68,6 +68,20 @@ extension DocumentSet {
     return paths.first { reader.absolute(text) == $0.mount.source }?.mount.source
   }
 
+  /// For a machine that is no node. `${PWD}/conf` looks like `./conf`, but names a path of the task's node.
+  package mutating func noteAbsolutePathsOfProject() {
+    for (index, service) in services.enumerated() {
+      guard let directory = service.project?.directory, directory != "/" else { continue }
+      for mount in service.spec.task.container.mounts where !service.localTargets.contains(mount.target) {
+        let path = RelativePath(
+          service: index, serviceName: service.spec.name, mount: mount, place: service.place, project: service.project)
+        guard mount.dataPath?.isWithin(directory) == true, path.hasContent else { continue }
+        let text = "\(mount.source) of \(service.spec.name) is a path of its node, not of this machine"
+        notes.append(DocumentError(service.place, "\(text); to send these files, write \(path.origin.path)"))
+      }
+    }
+  }
+
   mutating func replace(_ path: RelativePath, with mounts: [Mount]) {
     let old = services[path.service].spec.task.container.mounts
     services[path.service].spec.task.container.mounts = old.flatMap { $0 == path.mount ? mounts : [$0] }

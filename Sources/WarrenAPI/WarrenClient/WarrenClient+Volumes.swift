@@ -46,8 +46,8 @@ extension WarrenClient {
   }
 
   /// For commands that also work with a manager that has no volumes.
-  package func volumesIfAny(_ options: CallOptions) async throws -> [Warren_V1_Volume] {
-    do { return try await allVolumes(options).volumes } catch let error as WarrenError
+  package func volumesIfAny(paths: Bool = false, _ options: CallOptions) async throws -> [Warren_V1_Volume] {
+    do { return try await allVolumes(paths: paths, options).volumes } catch let error as WarrenError
       where [.unimplemented, .failedPrecondition].contains(error.code)
     {
       return []

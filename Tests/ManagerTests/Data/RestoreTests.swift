@@ -52,6 +52,16 @@ import Testing
     #expect(try cluster.up(file).text(.dataMissing).contains("node n1 could not be asked"))
   }
 
+  @Test func aWorkerIsToldWhenItsTaskIsVerified() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    let verified = try cluster.task(of: "shop_db")
+    var held = verified
+    held.awaitsVerification = true
+    var changes: [NodeID: NodeChanges] = [:]
+    NodeChanges.note(old: held, new: verified, in: &changes)
+    #expect(changes.values.flatMap(\.updated.values) == [verified])
+  }
+
   @Test func aVolumeThatWasMovedAfterTheBackupIsFound() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     let data = cluster.data(of: "shop_db")

@@ -65,6 +65,24 @@ import WarrenProto
     #expect(cluster.data(of: "shop_db") == data)
   }
 
+  @Test func scalingDoesNotMakeAMissingPathAgain() throws {
+    try cluster.up(DataFile(DataService("db", .path("/mnt/db"))), from: .on(1))
+    cluster.reboot(1, without: "/mnt")
+    for replicas in [0, 1] {
+      #expect(try cluster.scale("shop_db", to: replicas).text(.dataMissing).contains("a new task of shop_db waits"))
+      try cluster.settle()
+    }
+    #expect(try cluster.task(of: "shop_db").status.state == .waiting)
+  }
+
+  @Test func aServiceFollowsItsConstraintToANodeThatHasThePath() throws {
+    try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 1))
+    let copy = cluster.judge.write("/srv/db", on: cluster.machine(2))
+    let findings = try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
+    #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1"))
+    #expect(cluster.data(of: "shop_db") == [copy])
+  }
+
   @Test func aDeployMakesAMissingPathAgainAndWarns() throws {
     let file = DataFile(DataService("db", .path("/mnt/db")))
     try cluster.up(file, from: .on(1))

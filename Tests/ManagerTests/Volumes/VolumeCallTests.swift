@@ -129,3 +129,32 @@ extension VolumeFixture {
     }
   }
 }
+
+@Suite struct VolumeTrashCallTests {
+  @Test func theIdOfReplacedDataNeverNamesTheVolume() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.importArchive("data", "new", replace: true)
+      let trashed = try #require(try await fixture.client.deletedVolumes(.defaults).volumes.first)
+      _ = try await fixture.client.deleteVolume(trashed, now: true, .defaults)
+      #expect(try await fixture.client.deletedVolumes(.defaults).volumes.isEmpty)
+      #expect(try fixture.place() == "n1: new")
+    }
+  }
+
+  @Test func anUndeleteReplacesOtherDataOnlyOnRequest() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.importArchive("data", "new", replace: true)
+      @Sendable func undelete(replace: Bool) async throws {
+        var request = Warren_V1_UndeleteVolumeRequest()
+        request.id = "data"
+        request.replace = replace
+        _ = try await fixture.client.call { [request] in try await $0.undeleteVolume(request) }
+      }
+      let refusal = await #expect(throws: WarrenError.self) { try await undelete(replace: false) }
+      #expect(refusal?.code == .alreadyExists)
+      try await undelete(replace: true)
+      #expect(try fixture.place() == "n1: rows")
+      #expect(fixture.disks.state.withLockedValue { $0.trash["n1"]?.values.map(\.content) } == ["new"])
+    }
+  }
+}

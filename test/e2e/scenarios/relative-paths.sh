@@ -85,6 +85,13 @@ check "the next one warns of the missing directory" says 'releases/1/data on nod
 run site_web 'echo new >/d/file'
 check "and uses its own" equal "$(cat "$directory/data/file")" new
 
+echo "  -- a checkout that is moved"
+mv "$directory" "$MACHINE/releases/3"
+directory=$MACHINE/releases/3
+check "is deployed" deploy_on_node site
+check "and rolled back" api stack rollback site --timeout 2m
+check "with its data" prints site_web 'cat /d/file' new
+
 echo "  -- a machine that joins under another name"
 pid=$(running site_web '.[0].status.pid')
 ends TERM h2

@@ -49,7 +49,8 @@ extension DataCluster {
   @discardableResult
   func rollBack(service name: String) throws -> [Finding] {
     var service = try find(name)
-    let plan = DataPlan(survey: ask(view.pathsToSurvey(forRollbackOf: service)), now: now)
+    var plan = DataPlan(survey: ask(view.pathsToSurvey(forRollbackOf: service)), now: now)
+    plan.remakesPaths = false
     return try change([name]) {
       try update { transaction in
         try service.requireChangeable()
