@@ -159,8 +159,10 @@ check_redeploys() {
   local before
   before=$(task_states)
   check "pins and paths have their records" holds 'map(select(.path) | [.path, .nodeId, .hasData, .services]) | sort ==
-    [["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]]' warren_on h1 volume list
-  check "so has the copy of a relative path" holds '.origin.path == "./pages"' warren_on h1 volume inspect notes_pages-15718756
+    [["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]]' \
+    warren_on h1 volume list
+  check "so has the copy of a relative path" \
+    holds '.origin.path == "./pages"' warren_on h1 volume inspect notes_pages-15718756
   check "a stack from the worker is unchanged when deployed there" is_unchanged shop h2 /srv/shop --context shop
   check "and when deployed from elsewhere" is_unchanged shop h1 "$MACHINE/checkout/shop" --prune
   check "a stack from elsewhere is unchanged when deployed there" is_unchanged notes h1 "$MACHINE/checkout/notes"
@@ -178,8 +180,8 @@ check_stack_deletion() {
     check "only its own are gone from the list of ${noun}s" has_all_but shop "$noun"
   done
   check "only its own volumes are gone, and the records of paths stay" \
-    holds 'map(.path // .name) | sort == ["/srv/ledger", "/srv/shop/uploads", "archive", "media", "notes_pages-15718756"]' \
-    warren_on h1 volume list
+    holds 'map(.path // .name) | sort ==
+      ["/srv/ledger", "/srv/shop/uploads", "archive", "media", "notes_pages-15718756"]' warren_on h1 volume list
   check "its volume of 0.2.0 comes back from the trash" warren_on h1 volume undelete shop_data
   check "its path on the worker is kept" grep -x uploaded "$(srv_directory h2)/shop/uploads/second"
 }

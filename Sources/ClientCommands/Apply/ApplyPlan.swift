@@ -79,6 +79,19 @@ struct ApplyPlan {
     }
   }
 
+  /// The request once the files have been sent. The preview may have made an empty copy a file, and since that copy is
+  /// no longer empty, the commit has to ask for it.
+  var commit: Warren_V1_ApplyServicesRequest {
+    var request = request
+    for path in preview.resolvedPaths where path.volume.path.isEmpty && path.volume.hasData_p && !path.subpath.isEmpty {
+      guard let service = request.changes.firstIndex(where: { $0.spec.name == path.serviceName }),
+        let index = request.changes[service].relativeMounts.firstIndex(where: { $0.target == path.target && $0.file })
+      else { continue }
+      request.changes[service].relativeMounts[index].useLocal = true
+    }
+    return request
+  }
+
   /// Empty from a manager of 0.2.0.
   private(set) var findings: [Finding] = []
 

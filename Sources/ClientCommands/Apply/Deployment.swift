@@ -121,7 +121,7 @@ struct Deployment {
       if !plan.findings.contains(where: { $0.kind == .missingExternal }) {
         try await LocalFileSender(client: client, options: options).send(plan)
       }
-      let committed = try await send(plan.request, client)
+      let committed = try await send(plan.commit, client)
       response.services = committed.services
       response.operationID = committed.operationID
       response.previousDeploy = committed.previousDeploy

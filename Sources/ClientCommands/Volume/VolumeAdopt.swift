@@ -26,7 +26,9 @@ struct VolumeAdopt: AsyncParsableCommand {
       return (before, answer.volume)
     }
     try format.print(volume, id: volume.id, text: "✓ Volume adopted on \(volume.nodeID): \(volume.name)\n")
-    guard let old = before.first(where: { $0.id == volume.id }), old.hasData_p, old.dataID != volume.dataID else { return }
+    guard let old = before.first(where: { $0.id == volume.id && $0.dataID != volume.dataID }), old.hasData_p else {
+      return
+    }
     var notes = ["the data that it had stays on node \(old.nodeID); to go back: warren volume adopt \(old.dataID)"]
     if old.nodeID != volume.nodeID, !volume.services.isEmpty {
       notes.append("a user that has other data on node \(old.nodeID) waits until all of it is on one node")

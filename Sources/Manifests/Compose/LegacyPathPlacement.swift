@@ -85,7 +85,8 @@ package struct LegacyPathPlacement {
     guard let task = deployed[set.services[use.service].spec.name]?.task,
       let mount = task.container.mounts.first(where: { $0.target == use.mount.target })
     else { return nil }
-    return (mount, task.placement.constraints.last { $0.hasPrefix(Self.pin) }.map { String($0.dropFirst(Self.pin.count)) })
+    let constraint = task.placement.constraints.last { $0.hasPrefix(Self.pin) }
+    return (mount, constraint.map { String($0.dropFirst(Self.pin.count)) })
   }
 }
 

@@ -33,10 +33,14 @@ mounted_with() {
   pid=$(runs h2 | awk 'NR == 1 { print $2 }')
   [ -n "$pid" ] && on h2 grep "^ann:$1@nas /docs " "/proc/$pid/mounts"
 }
-memos() { for id in $(c h2 containers list -q); do c h2 containers info "$id" | jq -r '.Extensions[].value' | base64 -d; done; }
+memos() {
+  for id in $(c h2 containers list -q); do c h2 containers info "$id" | jq -r '.Extensions[].value' | base64 -d; done
+}
 memos_have() { memos | grep -ac "$1"; }
 journal_has() { on h2 sh -c "grep -a -q $1 /var/lib/warren/worker.sqlite*"; }
-backup_has() { rm -f "$log/backup" && api cluster backup "$log/backup" >/dev/null && zcat -f "$log/backup" | grep -ac "$1"; }
+backup_has() {
+  rm -f "$log/backup" && api cluster backup "$log/backup" >/dev/null && zcat -f "$log/backup" | grep -ac "$1"
+}
 shown() { api volume list && api volume list -o json && api task list -o json && api events -o json; }
 
 check "a cluster of 0.2.0 begins" starts h1 cluster init --node-id h1 --manager-only

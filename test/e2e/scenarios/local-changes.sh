@@ -59,7 +59,8 @@ check "with its content" equal "$(api volume export "$volume-replaced" - | tar -
 mkdir -p "$MACHINE"/{node,laptop}/data
 for place in node laptop; do
   echo $place >"$MACHINE/$place/data/from"
-  echo 'services: {web: {image: "web:demo", stop_grace_period: 0s, volumes: ["./data:/data"]}}' >"$MACHINE/$place/compose.yaml"
+  echo 'services: {web: {image: "web:demo", stop_grace_period: 0s, volumes: ["./data:/data"]}}' \
+    >"$MACHINE/$place/compose.yaml"
 done
 api context export "$MACHINE/admin" >/dev/null
 on h2 env "XDG_CONFIG_HOME=$MACHINE/config" "$WARREN" context import admin "$MACHINE/admin" >/dev/null

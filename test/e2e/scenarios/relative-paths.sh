@@ -81,7 +81,8 @@ project releases/1 'web=["./data:/d"]'
 check "is deployed on a node" deploy_on_node site
 rm -r "$directory"
 project releases/2 'web=["./data:/d"]'
-check "the next one warns of the missing directory" says 'releases/1/data on node h2 had data and is missing' deploy_on_node site
+check "the next one warns of the missing directory" \
+  says 'releases/1/data on node h2 had data and is missing' deploy_on_node site
 run site_web 'echo new >/d/file'
 check "and uses its own" equal "$(cat "$directory/data/file")" new
 
