@@ -65,9 +65,10 @@ struct DataReport {
     let told = known.filter { [.dataFound, .dataMissing].contains($0.kind) }
     var findings: [Finding] = []
     var counts: [String: Int] = [:]
-    for data in after
-    where !told.contains(where: { $0.object.name == data.record.name && $0.node == data.record.nodeID }) {
+    for data in after {
       let finding = state(of: data)
+      let said = told.filter { $0.object.name == data.record.name && $0.node == data.record.nodeID }
+      if said.contains(where: { $0.kind == .dataMissing || finding.kind != .dataMissing }) { continue }
       counts[data.mountText, default: 0] += 1
       let isShown = finding.severity == .warning || counts[data.mountText, default: 0] <= Self.mostRecordsOfMount
       if isShown { findings.append(finding) }
