@@ -75,6 +75,11 @@ struct RecordRepair {
       record.hasData = true
       try transaction.put(record)
     }
+    // A move gives its copy this time, which must not be older than that of a directory which was left.
+    if let usedAt = own?.usedAt, usedAt > record.usedAt ?? .epoch {
+      record.usedAt = usedAt
+      try transaction.put(record)
+    }
     let strays = survey.strays(in: view) { $0.path.isEmpty && $0.name.lowercased() == record.name.lowercased() }
     guard let found = strays.first(where: { isNewer($0, than: record, own: own, in: view) }) else { return [] }
     // On that node a global service mounts another volume, so only `volume adopt` can give it this data.

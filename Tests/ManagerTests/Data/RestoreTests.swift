@@ -80,4 +80,14 @@ import Testing
     let refusal = try cluster.refusal { try cluster.importVolume("shop_data", on: 2) }
     #expect(refusal.hasPrefix("node n1 has data of volume shop_data that the cluster does not know"))
   }
+
+  @Test func aRestoredRecordGetsTheLastUseThatItsNodeHasNoted() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    cluster.backUp()
+    try cluster.restart("shop_db")
+    try cluster.settle()
+    let usedAt = try cluster.volume("shop_data").usedAt
+    try cluster.restore()
+    #expect(try cluster.volume("shop_data").usedAt == usedAt)
+  }
 }
