@@ -27,7 +27,7 @@ struct PathPlacement {
     for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
     for service in services { findings += try placeBindVolumes(of: service, in: &transaction) }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
-    for service in users { try reviewClaims(of: service, in: &transaction) }
+    for service in users { findings += try reviewClaims(of: service, in: &transaction) }
     let view = transaction.view
     let resolver = MountResolver(view)
     // Those whose node is given go first, so that the others can follow them.
@@ -39,7 +39,8 @@ struct PathPlacement {
     let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
     for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
     for service in users { findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction) }
-    return findings
+    var seen: Set<Finding> = []
+    return findings.filter { seen.insert($0).inserted }
   }
 
   private static func claimants(of service: ClusterService) -> [Claimant] {
@@ -98,7 +99,8 @@ struct PathPlacement {
   }
 
   /// Drops the claims that the service can no longer use.
-  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    var findings: [Finding] = []
     let name = service.spec.name
     let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
     let isSpread = !service.spec.sharesPaths
@@ -117,6 +119,9 @@ struct PathPlacement {
       guard let node = record.nodeID else { continue }
       if !service.spec.allows(node, in: view) {
         if held.contains(node) { continue }
+        if record.hasData, service.spec.task.writtenPaths.contains(record.path) {
+          findings.append(record.leftBehind(by: name))
+        }
         record.removeUser(name)
         try transaction.unpin([name], from: node)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
@@ -125,6 +130,7 @@ struct PathPlacement {
       }
       try transaction.put(record)
     }
+    return findings
   }
 
   private func claimWrittenPaths(
@@ -146,7 +152,7 @@ struct PathPlacement {
         try transaction.put(other)
       }
       if own.isEmpty {
-        findings += doubts(about: record, of: claimant, in: transaction).filter { !findings.contains($0) }
+        findings += doubts(about: record, of: claimant, in: transaction)
       }
     }
     return findings
@@ -254,10 +260,7 @@ struct PathPlacement {
       other.hasData && other.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
         && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
     }
-    let findings = excluded.map { other in
-      let text = "\(other.placeText) is left behind; \(spec.name) may not run there, and gets \(record.placeText)"
-      return other.finding(.dataLeftBehind, "\(text); to get it back, mount it on that node again")
-    }
+    let findings = excluded.map { $0.leftBehind(by: spec.name) }
     // A restored store may have forgotten which slot had which node.
     let wasRestored = view.cluster?.restoration != nil
     guard claimant.slot <= 1 || wasRestored else { return findings }
@@ -308,4 +311,11 @@ struct PathPlacement {
 
 extension VolumeHome {
   var node: NodeID? { if case .node(let node, _) = self { node } else { nil } }
+}
+
+extension ClusterVolume {
+  fileprivate func leftBehind(by service: String) -> Finding {
+    let advice = "to get it back, mount it on that node again"
+    return finding(.dataLeftBehind, "\(placeText) is left behind; \(service) may not run there; \(advice)")
+  }
 }

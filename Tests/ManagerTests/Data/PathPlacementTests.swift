@@ -122,4 +122,13 @@ import Testing
     try cluster.up(DataFile(DataService("db", .volume("files")), machine: 2))
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
+
+  @Test func aConstraintThatExcludesTheDataOfOneReplicaIsWarnedOf() throws {
+    var db = DataService("db", .path("/srv/db"), replicas: 2)
+    db.spreads = true
+    try cluster.up(DataFile(db), from: .on(1))
+    try cluster.down()
+    let findings = try cluster.up(DataFile(db, machine: 1))
+    #expect(findings.text(.dataLeftBehind).hasPrefix("/srv/db on node n2 is left behind"))
+  }
 }
