@@ -208,7 +208,12 @@ struct PathPlacement {
     let own = fitting(service).filter { !plan.abandoned.contains($0) }
     let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
     let nodes = forAll.isEmpty ? own : forAll
-    return liked.first(where: nodes.contains) ?? preferringLocal(nodes).first
+    // A service that may run on one node only waits for that, whatever it is pinned to from an earlier template.
+    let allowed = view.nodes.filter { $0.roles.contains(.worker) && service.spec.allows($0.id, in: view) }.map(\.id)
+    let isBound =
+      allowed.count == 1
+      && service.spec.task.placement.constraints.contains(RelativePaths.constraint + allowed[0].rawValue)
+    return liked.first(where: nodes.contains) ?? preferringLocal(nodes).first ?? (isBound ? allowed.first : nil)
   }
 
   /// Where any service has had the path, or a node has content in it.

@@ -131,4 +131,13 @@ import Testing
     let findings = try cluster.up(DataFile(db, machine: 1))
     #expect(findings.text(.dataLeftBehind).hasPrefix("/srv/db on node n2 is left behind"))
   }
+
+  @Test func aRelativePathOnANodeThatIsDownIsUsedWhenThatReturns() throws {
+    try cluster.up(DataFile(DataService("db", .volume("data"))))
+    try cluster.cutOff(2)
+    try cluster.up(DataFile(DataService("db", .path("./data"))), from: .on(2))
+    try cluster.reconnect(2)
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
+  }
 }
