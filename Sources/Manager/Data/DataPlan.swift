@@ -76,11 +76,13 @@ package struct DataPlan: Sendable {
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
-        let revisions = transaction.view.tasks(using: [record]).filter { $0.status.state == .running }.map {
-          (own: $0.revision, wanted: transaction.view.service($0.serviceID)?.revision)
-        }
+        // A reader must not let another service's writer start empty.
+        let users = record.lastUsers.compactMap { transaction.view.service(named: $0.service) }
+        if !data.isWritten, users.contains(where: { $0.spec.task.writtenPaths.contains(record.path) }) { continue }
         // A task that stays still has the directory that it mounted.
-        let isHeld = revisions.contains { $0.own == $0.wanted }
+        let isHeld = transaction.view.tasks(using: [record]).contains {
+          $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running
+        }
         guard remakesPaths, !isHeld, service.spec.mode.replicas != 0 else {
           let advice = "mount its disk, or start empty with: warren service update \(data.service) --force"
           let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"

@@ -146,6 +146,9 @@ struct DataReport {
     guard let id = record.nodeID else { return nil }
     guard let node = view.node(id) else { return "which was removed" }
     if node.state != .ready { return "which is down" }
+    if record.isPath, survey.state(of: record.path, on: id) == .missing {
+      return "which lacks it; is its disk mounted?"
+    }
     guard !record.isPath, survey.lacks(record) else { return nil }
     return survey.copy(of: record) == nil
       ? "which does not have its data; is its disk mounted?" : "in the trash; run 'warren volume undelete'"

@@ -140,4 +140,12 @@ import Testing
     try cluster.settle()
     #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
+
+  @Test func deployingAReaderDoesNotMakeTheMissingPathOfAWriter() throws {
+    try cluster.up(DataFile(DataService("db", .path("/mnt/db"))), from: .on(1))
+    cluster.reboot(1, without: "/mnt")
+    let findings = try cluster.up(DataFile(DataService("backup", .reads("/mnt/db")), stack: nil))
+    #expect(findings.text(.dataMissing).contains("which lacks it; is its disk mounted?"))
+    #expect(cluster.nodes(of: "shop_db").isEmpty)
+  }
 }
