@@ -40,6 +40,8 @@ struct DataAccount {
     var isUnknownToStore = false
     /// Its machine was cut off or removed, or it was moved, since it was last mounted.
     var wasOutOfReach = false
+    /// A command has said that it is left behind, and it has not been mounted since.
+    var isSaid = false
   }
 
   enum Permit: Comparable { case trash, delete }

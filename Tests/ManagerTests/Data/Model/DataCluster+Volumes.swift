@@ -45,12 +45,12 @@ extension DataCluster {
       if replaces { judge.noteDeletion(of: location, isFinal: false) }
       dispose(of: location)
     }
-    judge.noteReturn(of: found.copy, on: found.node)
+    judge.noteReturn(of: found.copy, on: found.node, isAnonymous: view.volume(named: found.copy.name)?.owner != nil)
   }
 
   func adopt(_ found: DataSurvey.Found) throws {
     try update { _ = try $0.adopt(found.copy, on: found.node, as: found.copy.name, now: now) }
-    judge.noteReturn(of: found.copy, on: found.node)
+    judge.noteReturn(of: found.copy, on: found.node, isAnonymous: view.volume(named: found.copy.name)?.owner != nil)
   }
 
   @discardableResult

@@ -59,7 +59,10 @@ extension DataJudge {
       if isResolved, haveAllAnswered { awaitingDeploy.remove(service.spec.name) }
       noteExceptions(for: service, beside: services.filter { $0.id != service.id }, change)
     }
-    if isLenient { return }
+    if isLenient { return noteSharers(among: services) }
+    for name in account.entries.keys where mentions(findings, [.dataLeftBehind], place(of: name)) {
+      account.entries[name]?.isSaid = true
+    }
     let kept = services.flatMap { uses(of: $0) }.map(\.name)
     for old in before.services.sorted(by: { $0.spec.name < $1.spec.name }) where !old.deleting {
       let new = services.first { $0.id == old.id }
@@ -69,10 +72,25 @@ extension DataJudge {
       for use in uses(of: old, upTo: new?.spec.mode.replicas)
       where use.isWritten && !kept.contains(where: use.name.overlaps) {
         if hasNewImage, use.target == DataService.imageVolume { continue }
-        guard let place = place(of: use.name), !mentions(findings, [.dataLeftBehind], place),
+        // A restored store cannot know what a silent node has.
+        guard let place = place(of: use.name), account.entries[use.name]?.isSaid == false,
+          place.machine.isConnected || !hasRestored,
           !isUsed(place, as: use.name, by: kept)
         else { continue }
         throw DataViolation(.said, "\(use.name) is left behind on \(place.machine.id), and the command does not say so")
+      }
+    }
+  }
+
+  /// 0.2.0 did not warn of services that write to the same path.
+  private func noteSharers(among services: [ClusterService]) {
+    let paths = services.map { service in
+      service.spec.task.writtenPaths
+        + uses(of: service).filter { $0.name.text.hasSuffix("device") }.map { _ in DataMount.device }
+    }
+    for (one, own) in zip(services, paths) {
+      for (other, others) in zip(services, paths) where own.contains(where: { others.contains(where: $0.overlaps) }) {
+        sharers.insert([one.spec.name, other.spec.name])
       }
     }
   }
@@ -216,17 +234,19 @@ extension DataJudge {
   }
 
   /// The operator has undeleted or adopted a directory.
-  func noteReturn(of copy: VolumeCopy, on node: NodeID) {
+  func noteReturn(of copy: VolumeCopy, on node: NodeID, isAnonymous: Bool) {
+    hasReturnedData = true
     for name in account.entries.keys where place(of: name)?.copy?.name == copy.name { account.entries[name] = nil }
     account.entries[.volume(copy.name)] = nil
     for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
       account.permits[marker] = nil
       // Its slot may be running elsewhere, with other data.
       let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
-      // 0.2.0 did not note whose an anonymous volume is, so it comes back as a named one.
-      for name in names[marker] ?? [] where name.kind != .anonymous || copy.owner != nil {
-        account.entries[name] = entry
+      // 0.2.0 did not note whose an anonymous volume is, so it may come back as a named one.
+      if !isAnonymous, names[marker]?.contains(where: { $0.kind == .anonymous }) == true {
+        names[marker] = [.volume(copy.name)]
       }
+      for name in names[marker] ?? [] { account.entries[name] = entry }
     }
   }
 
@@ -262,7 +282,8 @@ extension DataJudge {
   func noteRestore(to backup: DataAccount) {
     hasRestored = true
     account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
-    for (name, entry) in account.entries {
+    let entries = account.entries
+    for (name, entry) in entries {
       let old = backup.entries[name]
       let isSame = old?.marker == entry.marker
       // A path's node is in the store only, so a restore undoes a release, a spread and `--use-local`.
@@ -271,7 +292,10 @@ extension DataJudge {
         && backup.entries.keys.contains { $0.kind == name.kind && $0.project == name.project && $0.text == name.text }
       let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
       account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
-      if isUndone || isUntold { account.entries[name] = nil }
+      let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
+      let wasShared = name.kind == .path && name != ofStack && entries[ofStack]?.marker == entry.marker
+      let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
+      if isUndone || isUntold || isUnplaced { account.entries[name] = nil }
     }
     for (stack, generation) in account.generations where backup.generations[stack] != generation {
       account.generations[stack] = generation + 1

@@ -40,6 +40,8 @@ final class DataJudge {
   /// The services that have started with each name.
   var users: [DataName: Set<ServiceID>] = [:]
   var hasRestored = false
+  /// The operator has undeleted or adopted a volume.
+  var hasReturnedData = false
   /// How often a task has had to find the data of an earlier one.
   private(set) var comparisons = 0
   private var lastMarker = 0
@@ -195,12 +197,22 @@ final class DataJudge {
     let names = uses(of: task).map(\.name)
     // A backup may name data that has been deleted since.
     if hasRestored, names.contains(where: { account.entries[$0] == nil }) { return }
+    let hasDeleted = task.status.message.hasPrefix("the data of volume \(task.displayName)-")
+    let isElsewhere = names.contains { $0.kind == .anonymous && place(of: $0)?.machine.id != task.nodeID }
+    if hasRestored, hasDeleted, isElsewhere { return }
+    // A volume that the operator has brought back may be on another node than a path that is new.
+    let isApart = task.status.message.contains("bring them together") && names.contains { account.entries[$0] == nil }
+    if hasReturnedData, isApart { return }
     // Only the operator knows which node is a removed one, if several have the directory and none has noted it.
     let isAmbiguous = names.contains { $0.text.hasSuffix("device") || account.entries[$0] == nil }
     if isAmbiguous, toldToRelease.contains(name), task.status.message.hasSuffix("was removed") { return }
     // Data that the account does not follow may hold the task on an excluded node.
     let isSplit = account.splitPaths.contains { path in names.contains { $0.text.overlaps(path: path.text) } }
-    let isUnknown = isSplit || names.contains { account.entries[$0] == nil } && toldOfConstraint.contains(name)
+    let isFromBeforeUseLocal = names.contains {
+      $0.kind == .relative && $0.scope != "\($0.project)/\(account.generations[String($0.project), default: 0])"
+    }
+    let isUnfollowed = isFromBeforeUseLocal || names.contains { account.entries[$0] == nil }
+    let isUnknown = isSplit || isUnfollowed && toldOfConstraint.contains(name)
     if isUnknown, task.status.message.contains(": constraint ") { return }
     let held = uses(of: task).filter { !$0.mayStayBehind }.map(\.name)
     let homes = account.entries.keys.filter { held.contains(where: $0.overlaps) }.compactMap { place(of: $0)?.machine }
