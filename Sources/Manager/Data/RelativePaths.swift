@@ -1,25 +1,6 @@
-package import ClusterModel
+import ClusterModel
 import ClusterStore
 import Orchestration
-
-/// A bind mount whose source is a path on the client's machine.
-struct RelativeMount: Sendable {
-  let target: String
-  let origin: ClusterVolume.Origin
-  var isFile = false
-  var hasContent = false
-  /// The client's path takes the place of the directory that the record names.
-  var usesLocal = false
-}
-
-/// What a relative mount has become.
-package struct ResolvedPath: Sendable {
-  package let service: String
-  package let target: String
-  package let record: VolumeID
-  /// Empty for all of the record's directory.
-  package let subpath: String
-}
 
 /// Resolves the relative paths of a Compose file to their records, whichever checkout or machine it is deployed from.
 /// Pure.
@@ -27,16 +8,7 @@ package struct ResolvedPath: Sendable {
 /// A path without a record becomes the client's own directory if the client runs on a node, and else a volume to which
 /// the client sends its files.
 struct RelativePaths {
-  private struct Use {
-    let service: Int
-    let spec: ServiceSpec
-    let mount: RelativeMount
-    /// On the client's machine.
-    let source: String
-
-    var origin: ClusterVolume.Origin { mount.origin }
-    var text: String { "\(origin.path) of \(spec.name)" }
-  }
+  private typealias Use = RelativePathLookup.Use
 
   static let constraint = "node.id=="
   /// On the record of a copy that holds one file, since a later checkout may lack it.
@@ -50,6 +22,7 @@ struct RelativePaths {
   private(set) var resolved: [ResolvedPath] = []
   private(set) var findings: [Finding] = []
   private var uses: [Use] = []
+  private var lookup: RelativePathLookup { RelativePathLookup(uses: uses, localNode: plan.localNode) }
 
   init(plan: DataPlan) { self.plan = plan }
 
@@ -66,8 +39,8 @@ struct RelativePaths {
     uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
     // Those with a record come first, because a new one has to be where its service already is.
     let view = transaction.view
-    let known = uses.filter { find(for: $0, in: view) != nil }
-    for use in known + uses.filter({ find(for: $0, in: view) == nil }) {
+    let known = uses.filter { lookup.find(for: $0, in: view) != nil }
+    for use in known + uses.filter({ lookup.find(for: $0, in: view) == nil }) {
       let spec = services[use.service].spec
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
       rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
@@ -78,7 +51,7 @@ struct RelativePaths {
   private mutating func record(
     for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction
   ) throws -> (record: ClusterVolume, subpath: String) {
-    guard case (var record, let subpath)? = find(for: use, in: transaction.view) else {
+    guard case (var record, let subpath)? = lookup.find(for: use, in: transaction.view) else {
       return (try create(for: use, of: spec, in: &transaction), "")
     }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
@@ -112,7 +85,7 @@ struct RelativePaths {
   private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
     let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
     // 0.2.0 set no label.
-    let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.source.lastComponent
+    let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.fileName
     let isFile = record.labels[Self.fileLabel] != nil || isMountedAsFile && record.name == use.origin.name
     guard use.mount.hasContent, use.mount.isFile != isFile else { return isFile }
     if use.mount.usesLocal || !record.hasData || plan.survey.copy(of: record)?.isEmpty == true { return !isFile }
@@ -122,20 +95,10 @@ struct RelativePaths {
     return isFile
   }
 
-  /// The copies of the paths inside this one, the outer ones first.
-  private func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
-    let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in
-      guard !record.isPath, !record.name.contains("@"), let origin = record.origin, origin.project == use.origin.project
-      else { return nil }
-      return use.origin.path.subpath(to: origin.path).map { (record, $0) }
-    }
-    return inner.sorted { $0.below < $1.below }
-  }
-
   /// Shows the service the data of the paths inside its own, which have volumes of their own.
   private mutating func nest(in use: Use, of spec: inout ServiceSpec, _ view: StoreView) {
     let isReadOnly = spec.task.container.mount(at: use.mount.target)?.readOnly == true
-    for (record, below) in copies(inside: use, in: view) {
+    for (record, below) in lookup.copies(inside: use, in: view) {
       let target = "\(use.mount.target)/\(below)"
       guard spec.task.container.mount(at: target) == nil else { continue }
       guard record.labels[Self.fileLabel] == nil else {
@@ -147,51 +110,6 @@ struct RelativePaths {
       var mount = Mount(kind: .volume, source: record.name, target: target, readOnly: isReadOnly)
       mount.noCopy = true
       spec.task.container.mounts.append(mount)
-    }
-  }
-
-  /// The record of the path itself, else of the nearest one above it.
-  private func find(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
-    let records = view.volumes.filter { $0.origin?.project == use.origin.project }.sorted {
-      ($0.isPath ? 0 : 1, $0.name, $0.nodeID ?? "") < ($1.isPath ? 0 : 1, $1.name, $1.nodeID ?? "")
-    }
-    if let exact = records.first(where: { $0.origin == use.origin }) { return (exact, "") }
-    let above = records.compactMap { record in
-      record.origin?.path.subpath(to: use.origin.path).map { (record: record, subpath: $0) }
-    }
-    let nearest = above.min { $0.subpath.count < $1.subpath.count }
-    // 0.2.0 has a record of each mounted directory, but the outermost one stands for all that is in it.
-    if let nearest, nearest.record.isPath { return nearest }
-    return (lookalike(of: use, in: view) ?? view.volume(named: use.origin.name)).map { ($0, "") } ?? nearest
-  }
-
-  /// 0.2.0 did not record relative paths, and the way to one outside the project's directory differs between checkouts.
-  private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
-    let deployed = view.service(named: use.spec.name)?.spec.task
-    let mounted = deployed?.container.mount(at: use.mount.target)?.source
-    let isHeld = deployed?.placement.constraints.contains { $0.hasPrefix(Self.constraint) } == true
-    let tail = use.origin.path.split(separator: "/").filter { ![".", "..", "~"].contains($0) }
-    let candidates = view.volumes.filter { record in
-      let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
-      guard let origin = record.origin, origin.project == use.origin.project else {
-        // `apply` of 0.2.0 stored no project.
-        return isMounted && record.origin == nil && record.isPath && isHeld && record.path.ends(with: tail)
-      }
-      let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
-      let isSameDirectory = record.path == use.source && record.nodeID == plan.localNode
-      guard origin.path.isEmpty || isOutside && isMounted || isSameDirectory, !record.name.contains("@"),
-        !uses.contains(where: { $0.origin == origin }),
-        !uses.contains(where: { $0.source == record.path && $0.origin != use.origin })
-      else { return false }
-      guard record.isPath else { return isMounted && record.name.dropLast(8) == use.origin.name.dropLast(8) }
-      if record.path == use.source { return true }
-      if tail.isEmpty { return isMounted }
-      return record.path.ends(with: origin.path.isEmpty ? tail : tail.suffix(1))
-    }
-    return candidates.min {
-      ($0.path == mounted ? 0 : 1, $0.path.count, $0.placeText) < (
-        $1.path == mounted ? 0 : 1, $1.path.count, $1.placeText
-      )
     }
   }
 
@@ -234,13 +152,13 @@ struct RelativePaths {
     let view = transaction.view
     var record = ClusterVolume(id: .random(), name: use.origin.name)
     let stray = isFresh ? nil : plan.survey.strays(in: view) { $0.name == record.name }.first
-    let inner = copies(inside: use, in: view)
+    let inner = lookup.copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
       record.hasData = true
       findings.append(
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
-    } else if !isFresh, stray == nil, let (path, node) = parentOfRecord(use, in: view) {
+    } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
     } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
@@ -274,17 +192,6 @@ struct RelativePaths {
       ?? ClusterVolume(id: .random(), path: path, on: node)
   }
 
-  /// Where `./data` is, if `./data/db` is a directory on a node.
-  private func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
-    for record in view.volumes.sorted(by: { $0.name < $1.name }) where record.isPath {
-      guard let origin = record.origin, origin.project == use.origin.project, let node = record.nodeID,
-        let below = use.origin.path.subpath(to: origin.path), record.path.hasSuffix("/\(below)")
-      else { continue }
-      return (String(record.path.dropLast(below.count + 1)), node)
-    }
-    return nil
-  }
-
   private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
     let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
     let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
@@ -316,7 +223,7 @@ struct RelativePaths {
         findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(place); \(state)"))
       }
     } else {
-      if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.source.lastComponent }
+      if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.fileName }
       mount = Mount(kind: .volume, source: record.name, target: mount.target, readOnly: mount.readOnly)
       mount.noCopy = true
       mount.subpath = subpath
@@ -342,45 +249,5 @@ struct RelativePaths {
       findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
     }
     return findings
-  }
-}
-
-extension Deploy.Service {
-  /// Turns the mounts of an earlier deploy back into relative paths, where those are other directories by now.
-  mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
-    let constraints = spec.task.placement.constraints
-    let former = view.volumes.filter { record in
-      record.labels[RelativePaths.formerLabel] != nil && record.origin == nil
-        && record.lastUsers.contains { $0.stack == stack }
-        && constraints.contains(RelativePaths.constraint + (record.nodeID?.rawValue ?? ""))
-    }
-    for mount in spec.task.container.mounts {
-      guard let path = mount.dataPath,
-        let record = former.filter({ path.isWithin($0.path) }).max(by: { $0.path < $1.path }),
-        let relative = record.labels[RelativePaths.formerLabel], let node = record.nodeID,
-        view.volumes.contains(where: { $0.origin == .init(project: stack, path: relative) })
-      else { continue }
-      let origin = ClusterVolume.Origin(project: stack, path: relative + path.dropFirst(record.path.count))
-      relativeMounts.append(RelativeMount(target: mount.target, origin: origin))
-      let isStillHeld = spec.task.container.mounts.compactMap(\.dataPath).contains { other in
-        view.volumes.contains { $0.origin != nil && $0.nodeID == node && $0.isPath && other.isWithin($0.path) }
-      }
-      if !isStillHeld { spec.task.placement.constraints.removeAll { $0 == RelativePaths.constraint + node.rawValue } }
-    }
-  }
-}
-
-extension String {
-  fileprivate var lastComponent: String { split(separator: "/").last.map(String.init) ?? "" }
-
-  fileprivate func ends(with components: [Substring]) -> Bool {
-    split(separator: "/").suffix(components.count).elementsEqual(components)
-  }
-
-  /// `db` from `./data` to `./data/db`; nil unless the other relative path is below this one.
-  fileprivate func subpath(to other: String) -> String? {
-    guard !isEmpty, other.hasPrefix(self + "/") else { return nil }
-    let rest = other.dropFirst(count + 1)
-    return rest.split(separator: "/").contains("..") ? nil : String(rest)
   }
 }

@@ -1,0 +1,103 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Finds the records that a relative path stands for, or lies around. Pure.
+struct RelativePathLookup {
+  /// One mount of a relative path.
+  struct Use {
+    let service: Int
+    let spec: ServiceSpec
+    let mount: RelativeMount
+    /// On the client's machine.
+    let source: String
+
+    var origin: ClusterVolume.Origin { mount.origin }
+    var fileName: String { source.split(separator: "/").last.map(String.init) ?? "" }
+    var text: String { "\(origin.path) of \(spec.name)" }
+  }
+
+  /// All of the deploy.
+  let uses: [Use]
+  /// The node on the client's machine.
+  let localNode: NodeID?
+
+  /// The record of the path itself, else of the nearest one above it.
+  func find(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
+    let records = view.volumes.filter { $0.origin?.project == use.origin.project }.sorted {
+      ($0.isPath ? 0 : 1, $0.name, $0.nodeID ?? "") < ($1.isPath ? 0 : 1, $1.name, $1.nodeID ?? "")
+    }
+    if let exact = records.first(where: { $0.origin == use.origin }) { return (exact, "") }
+    let above = records.compactMap { record in
+      record.origin?.path.subpath(to: use.origin.path).map { (record: record, subpath: $0) }
+    }
+    let nearest = above.min { $0.subpath.count < $1.subpath.count }
+    // 0.2.0 has a record of each mounted directory, but the outermost one stands for all that is in it.
+    if let nearest, nearest.record.isPath { return nearest }
+    return (lookalike(of: use, in: view) ?? view.volume(named: use.origin.name)).map { ($0, "") } ?? nearest
+  }
+
+  /// 0.2.0 did not record relative paths, and the way to one outside the project's directory differs between checkouts.
+  private func lookalike(of use: Use, in view: StoreView) -> ClusterVolume? {
+    let deployed = view.service(named: use.spec.name)?.spec.task
+    let mounted = deployed?.container.mount(at: use.mount.target)?.source
+    let isHeld = deployed?.placement.constraints.contains { $0.hasPrefix(RelativePaths.constraint) } == true
+    let tail = use.origin.path.split(separator: "/").filter { ![".", "..", "~"].contains($0) }
+    let candidates = view.volumes.filter { record in
+      let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
+      guard let origin = record.origin, origin.project == use.origin.project else {
+        // `apply` of 0.2.0 stored no project.
+        return isMounted && record.origin == nil && record.isPath && isHeld && record.path.ends(with: tail)
+      }
+      let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
+      let isSameDirectory = record.path == use.source && record.nodeID == localNode
+      guard origin.path.isEmpty || isOutside && isMounted || isSameDirectory, !record.name.contains("@"),
+        !uses.contains(where: { $0.origin == origin }),
+        !uses.contains(where: { $0.source == record.path && $0.origin != use.origin })
+      else { return false }
+      guard record.isPath else { return isMounted && record.name.dropLast(8) == use.origin.name.dropLast(8) }
+      if record.path == use.source { return true }
+      if tail.isEmpty { return isMounted }
+      return record.path.ends(with: origin.path.isEmpty ? tail : tail.suffix(1))
+    }
+    return candidates.min {
+      ($0.path == mounted ? 0 : 1, $0.path.count, $0.placeText) < (
+        $1.path == mounted ? 0 : 1, $1.path.count, $1.placeText
+      )
+    }
+  }
+
+  /// The copies of the paths inside this one, the outer ones first.
+  func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
+    let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in
+      guard !record.isPath, !record.name.contains("@"), let origin = record.origin, origin.project == use.origin.project
+      else { return nil }
+      return use.origin.path.subpath(to: origin.path).map { (record, $0) }
+    }
+    return inner.sorted { $0.below < $1.below }
+  }
+
+  /// Where `./data` is, if `./data/db` is a directory on a node.
+  func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
+    for record in view.volumes.sorted(by: { $0.name < $1.name }) where record.isPath {
+      guard let origin = record.origin, origin.project == use.origin.project, let node = record.nodeID,
+        let below = use.origin.path.subpath(to: origin.path), record.path.hasSuffix("/\(below)")
+      else { continue }
+      return (String(record.path.dropLast(below.count + 1)), node)
+    }
+    return nil
+  }
+}
+
+extension String {
+  fileprivate func ends(with components: [Substring]) -> Bool {
+    split(separator: "/").suffix(components.count).elementsEqual(components)
+  }
+
+  /// `db` from `./data` to `./data/db`; nil unless the other relative path is below this one.
+  fileprivate func subpath(to other: String) -> String? {
+    guard !isEmpty, other.hasPrefix(self + "/") else { return nil }
+    let rest = other.dropFirst(count + 1)
+    return rest.split(separator: "/").contains("..") ? nil : String(rest)
+  }
+}
