@@ -24,10 +24,25 @@ struct UnpackedArchive {
     guard names.count == 1, name != "lost+found", Self.isDirectory("\(directory)/\(name)") else { return [] }
     // An export of this volume.
     if hasTop, let replaced, Self.isDirectory("\(replaced)/\(name)") { return [] }
+    let chain = try enclosingDirectories()
+    if chain.isEmpty { return [] }
     return [
-      "everything is in the directory \(name.quoted) of the volume; if its files belong at the top, "
-        + "import again with --replace --strip-components \(dots + levels + 1)"
+      "everything is in the directory \(chain.joined(separator: "/").quoted) of the volume; if its files belong at "
+        + "the top, import again with --replace --strip-components \(dots + levels + chain.count)"
     ]
+  }
+
+  /// The names of the nested directories that hold everything. An empty one cannot be stripped, and does not count.
+  private func enclosingDirectories() throws -> [String] {
+    var chain: [String] = []
+    var path = directory
+    var names = try firstNames(2, in: path)
+    while names.count == 1, let name = names.first, Self.isDirectory("\(path)/\(name)") {
+      path += "/\(name)"
+      names = try firstNames(2, in: path)
+      if !names.isEmpty { chain.append(name) }
+    }
+    return chain
   }
 
   /// By renames: tar's own option drops files without a word, merges directories, and forgets the new top's owner.

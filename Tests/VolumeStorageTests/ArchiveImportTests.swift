@@ -96,7 +96,7 @@ struct ArchiveImportTests {
     #expect(await node.directories.list("a", withSizes: false).map(\.isEmpty) == [true])
   }
 
-  @Test(arguments: [("-C in site", 1), ("-C in ./site", 2), ("-C in .", 2)])
+  @Test(arguments: [("-C in site", 1), ("-C in ./site", 2), ("-C in .", 2), ("in", 2), ("./in/site", 3)])
   func theRemarkOnOneTopDirectoryHasTheNumberToStrip(members: String, count: Int) async throws {
     #expect(try await load("tar -c \(members)").first?.hasSuffix("--strip-components \(count)") == true)
     try await node.directories.delete("a")
