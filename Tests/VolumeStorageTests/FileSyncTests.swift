@@ -60,6 +60,15 @@ import Testing
     #expect(["d/a", "b", "c"].map { text("\(root)/saved/data/\($0)") } == ["own", "own", nil])
   }
 
+  @Test func `A file becomes a directory and back, unless the cluster has added to it`() async throws {
+    try await send(["thing": "one"])
+    #expect(try await send(["thing/a": "two"]).conflicts == [] && text("\(data)/thing/a") == "two")
+    try write("own", "\(data)/thing/own")
+    #expect(try await send(["thing": "three"]).conflicts == ["thing"] && text("\(data)/thing/a") == "two")
+    #expect(unlink("\(data)/thing/own") == 0)
+    #expect(try await send(["thing": "three"]).conflicts == [] && text("\(data)/thing") == "three")
+  }
+
   @Test func `Nothing is written through a link`() async throws {
     try await send(["d/a": "one", "f": "one"])
     try FileManager.default.moveItem(atPath: "\(data)/d", toPath: "\(root)/outside")

@@ -47,7 +47,11 @@ import Testing
     ["d/ d/a=1", "", "d/ d/a=1", "keep d/a", "remove d/a d"],
     ["a=1", "", "a=2", "keep a", "remove a, save a"],
     ["d/ d/a=1", "d/ d/a=2", "d>/etc", "conflict d", "write d d/a, remove d, save d"],
-    ["a=1", "a/", "a=1", "conflict a", "write a, remove a"],
+    ["a=1", "a/ a/b=1", "a=1", "write a a/b, remove a", "write a a/b, remove a"],
+    ["a=1", "a/", "a=2", "conflict a", "write a, remove a, save a"],
+    ["a/ a/b=1", "a=1", "a/ a/b=1", "write a, remove a/b a", "write a, remove a/b a"],
+    ["a/ a/b=1", "a=1", "a/ a/b=1 a/c=1", "conflict a", "write a, remove a/c a/b a, save a a/b a/c"],
+    ["x=1 x-wal=1", "x=2", "x=1 x-wal=1", "conflict x", "write x, remove x-wal"],
     ["x=1", "x=1 x-wal=2", "x=3", "conflict x", "write x x-wal, save x"],
     ["x=1", "x=2", "x=1 x-wal=3", "conflict x", "write x, remove x-wal, save x x-wal"],
     [
@@ -80,6 +84,12 @@ import Testing
     let plan = plan(base: base, "a/x=2 b/x=2", "a/x=3 b/x=3 b/c/x=1 d/x=1", rules: rules)
     #expect(summary(plan) == "write b/x, save b/x, conflict a/x")
     #expect(plan.base == tree("a/x=1 b/x=2 b/c/x=1 d/x=1"))
+  }
+
+  @Test func `A mount point is created, and what it hides is not touched`() {
+    let rules: [String: FileSync.Rule] = ["": .overwrite, "new": .skip, "old": .skip]
+    let plan = plan(base: tree("old/ old/x=1"), "new/ old/", "old/ old/x=2", rules: rules)
+    #expect(summary(plan) == "write new")
   }
 
   @Test func `Replacing a database needs its users stopped`() {

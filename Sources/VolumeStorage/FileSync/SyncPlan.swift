@@ -104,7 +104,9 @@ struct SyncPlan {
       if !unit.isPlainDirectory { report.changedInCluster.append(name) }
     } else if unit.isRemoved {
       if !unit.isPlainDirectory { report.kept.append(name) }
-    } else if unit.isPlainDirectory || !isClusterChanged && unit.obstacles.isEmpty {
+    } else if unit.isPlainDirectory || !isClusterChanged && (unit.obstacles.isEmpty || !unit.isDatabase) {
+      // A file has become a directory, or the reverse.
+      removals += unit.obstacles
       write(unit)
     } else {
       report.conflicts.append(name)
@@ -125,7 +127,11 @@ struct SyncPlan {
 }
 
 extension FileSync {
-  func rule(for path: String) -> Rule { path.treePaths.reversed().lazy.compactMap { rules[$0] }.first ?? .skip }
+  /// A skipped path that the client lists is a mount point. The entry itself follows the rule of its directory.
+  func rule(for path: String) -> Rule {
+    let isMountPoint = rules[path] == .skip && files[path] != nil
+    return path.treePaths.dropLast(isMountPoint ? 1 : 0).reversed().lazy.compactMap { rules[$0] }.first ?? .skip
+  }
 }
 
 extension FileTree {
