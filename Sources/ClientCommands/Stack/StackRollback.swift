@@ -28,12 +28,14 @@ struct StackRollback: AsyncParsableCommand {
       let from = current?.number ?? 0
       let target = to ?? current?.previous ?? 0
       let before = try await client.allServices(options.callOptions)
+      let volumes = try await client.volumesIfAny(options.callOptions)
       let response = try await client.rollBackStack(name, from: from, to: to, options.callOptions)
       if to == nil, target + 1 < from {
         Terminal.note("note: the deploys between \(target) and \(from) failed, and are skipped")
       }
       let findings = try response.findings.map(Finding.init(wire:))
       findings.printAboutData()
+      Terminal.notes(try Self.notes(onCopiesAmong: volumes, mountedBy: response.services.map(\.spec)))
       if isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = response.services.map { new in ApplyResult(old: before.first { $0.id == new.id }, new: new) }
       var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
@@ -43,5 +45,19 @@ struct StackRollback: AsyncParsableCommand {
       let head = waiting.detach ? "Rollback of stack \(name) has begun" : "✓ Stack rolled back: \(name)"
       try format.print(response, id: name, text: "\(head)\n  Deploy: \(from) → \(target)\n")
     }
+  }
+
+  /// The earlier images would otherwise run later code from `.:/code` unnoticed.
+  static func notes(
+    onCopiesAmong volumes: [Warren_V1_Volume], mountedBy specs: [Warren_V1_ServiceSpec]
+  ) throws -> [String] {
+    let mounted = Set(try specs.flatMap { try ServiceSpec(wire: $0).task.namedVolumes }.map(\.source))
+    let copies = volumes.filter { !$0.origin.path.isEmpty && $0.path.isEmpty && mounted.contains($0.name) }
+    if copies.isEmpty { return [] }
+    let names = copies.map { "\($0.origin.path) (volume \($0.name))" }.joined(separator: ", ")
+    return [
+      "files that deploys sent from \(names) are not rolled back; "
+        + "to send the earlier ones, deploy from a checkout that has them"
+    ]
   }
 }
