@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import Manifests
 import WarrenProto
 
@@ -15,12 +16,16 @@ struct LocalCopy {
   var volume: Warren_V1_Volume
   /// One for each subpath, sorted by it.
   let parts: [Part]
+  let hidden: HiddenPaths
+  /// With `--use-local` it takes the place of a directory on a node.
+  var replacesDirectory = false
 
   /// The copies among the plan's resolved paths. Those for which this machine has nothing are included.
   static func all(in plan: ApplyPlan) -> [LocalCopy] {
     let paths = Dictionary(plan.paths.map { ([$0.serviceName.lowercased(), $0.mount.target], $0) }) { $1 }
     let resolved = plan.preview.resolvedPaths.filter(\.volume.path.isEmpty)
-    return Dictionary(grouping: resolved, by: \.volume.name).sorted { $0.key < $1.key }.map { _, uses in
+    let containers = plan.changes.map(\.wanted.task.container)
+    return Dictionary(grouping: resolved, by: \.volume.name).sorted { $0.key < $1.key }.map { name, uses in
       var parts: [String: Part] = [:]
       for use in uses where parts[use.subpath] == nil {
         guard let path = paths[[use.serviceName.lowercased(), use.target]],
@@ -29,7 +34,9 @@ struct LocalCopy {
         parts[use.subpath] = Part(
           path: path, subpath: use.subpath, useLocal: mount.useLocal, hasContent: mount.hasContent_p)
       }
-      return LocalCopy(volume: uses[0].volume, parts: parts.values.sorted { $0.subpath < $1.subpath })
+      return LocalCopy(
+        volume: uses[0].volume, parts: parts.values.sorted { $0.subpath < $1.subpath },
+        hidden: HiddenPaths(of: name, in: containers))
     }
   }
 
@@ -42,17 +49,68 @@ struct LocalCopy {
     }
   }
 
+  /// The parts whose files must arrive.
+  var forcedParts: [Part] { parts.filter { $0.useLocal && $0.hasContent } }
+
+  func tree(of root: Part) -> LocalTree { LocalTree(root.path.mount.source, hiding: Set(leftOut(of: root).keys)) }
+
   /// Nil when this machine has nothing for it.
-  /// - Throws: a `DocumentError` when it is too large.
+  /// - Throws: a `DocumentError` when it is too large, or cannot be read.
   func firstCopy() throws -> FirstCopy? {
+    for root in roots {
+      guard let problem = tree(of: root).problem else { continue }
+      throw root.path.remark("cannot be copied to volume \(volume.name); \(explain(problem))")
+    }
+    return archive
+  }
+
+  /// Why the files are not sent, and what to do.
+  func explain(_ problem: LocalTree.Problem) -> String {
+    let limit: String
+    switch problem {
+    case .unreadable(let path):
+      return "\(path) cannot be read; make it readable, or hide its directory behind an anonymous volume"
+    case .tooManyBytes: limit = ByteCount.text(Int64(LocalTree.mostBytes))
+    case .tooManyItems: limit = "\(LocalTree.mostItems) files"
+    }
+    let text =
+      "it is too large to send (over \(limit)); "
+      + "move away what no service needs, or hide such a directory behind an anonymous volume"
+    // The managers would not take an imported volume in the place of a directory.
+    guard let command = archive?.importCommand, !replacesDirectory else { return text }
+    guard volume.hasData_p else { return "\(text); or import it first: \(command)" }
+    return "\(text); or replace the whole volume, which restarts its tasks and moves all that they wrote to the trash: "
+      + "\(command) --replace"
+  }
+
+  private var archive: FirstCopy? {
     let roots = roots
     guard let first = roots.first else { return nil }
     let depth = first.subpath.split(separator: "/").count
     let directory = "/" + first.path.mount.source.split(separator: "/").dropLast(depth).joined(separator: "/")
     let members = roots.map { $0.path.isFile ? $0.subpath : $0.subpath.isEmpty ? "." : "\($0.subpath)/." }
-    if let large = roots.first(where: { LocalTree($0.path.mount.source).isPartial }) {
-      throw large.path.tooLarge(for: volume.name, directory: directory, members: members)
+    var archive = FirstCopy(volume: volume.name, directory: directory, members: members)
+    for (root, member) in zip(roots, members) {
+      for (path, isDirectory) in leftOut(of: root).sorted(by: { $0.key < $1.key }) {
+        let literal = (member + path).map { #"*?[\"#.contains($0) ? "\\\($0)" : "\($0)" }.joined()
+        archive.excluded.append(isDirectory ? "\(literal)/*" : literal)
+      }
     }
-    return FirstCopy(volume: volume.name, directory: directory, members: members)
+    return archive
+  }
+
+  /// The hidden paths below the root that this machine has, and whether each is a directory. A directory itself is
+  /// sent as the mount point, and so is a file below a read-only mount.
+  private func leftOut(of root: Part) -> [String: Bool] {
+    let top = root.subpath.isEmpty ? "" : "/\(root.subpath)"
+    var paths: [String: Bool] = [:]
+    for path in hidden.all where path.hasPrefix(top + "/") {
+      let below = String(path.dropFirst(top.count))
+      var status = stat()
+      guard lstat(root.path.mount.source + below, &status) == 0 else { continue }
+      if status.st_mode & S_IFMT == S_IFDIR { paths[below] = true }
+      if status.st_mode & S_IFMT == S_IFREG, !hidden.readOnly.contains(path) { paths[below] = false }
+    }
+    return paths
   }
 }

@@ -12,7 +12,7 @@ struct LocalFileSender {
   /// Says what `send` would do.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
   func preview(_ plan: ApplyPlan, isText: Bool) async throws {
-    for copy in LocalCopy.all(in: plan) {
+    for copy in try await copies(in: plan) {
       var notes: [String] = []
       if copy.volume.hasData_p {
         notes = try await update(copy, isDryRun: true)
@@ -25,10 +25,7 @@ struct LocalFileSender {
 
   func send(_ plan: ApplyPlan) async throws {
     for seed in plan.seeds { try await fill(plan.preview.volumes.first { $0.name == seed.volume } ?? .init(), seed) }
-    var copies = LocalCopy.all(in: plan)
-    for (index, copy) in copies.enumerated() where try await replacesDirectory(copy) {
-      copies[index].volume.name += "-copy"
-    }
+    let copies = try await self.copies(in: plan)
     // One that is too large fails the deploy before anything is sent.
     let seeds = try copies.map { $0.volume.hasData_p ? nil : try $0.firstCopy() }
     for (copy, seed) in zip(copies, seeds) {
@@ -43,6 +40,16 @@ struct LocalFileSender {
     }
   }
 
+  /// Those with `--use-local` come first, because their failure ends the deploy.
+  private func copies(in plan: ApplyPlan) async throws -> [LocalCopy] {
+    var copies = LocalCopy.all(in: plan)
+    for (index, copy) in copies.enumerated() where try await replacesDirectory(copy) {
+      copies[index].volume.name += "-copy"
+      copies[index].replacesDirectory = true
+    }
+    return copies.filter { !$0.forcedParts.isEmpty } + copies.filter(\.forcedParts.isEmpty)
+  }
+
   /// With `--use-local` a copy takes the place of a directory on a node, whose record has the name until the commit.
   private func replacesDirectory(_ copy: LocalCopy) async throws -> Bool {
     guard !copy.volume.hasData_p, copy.parts.contains(where: \.useLocal) else { return false }
@@ -50,7 +57,7 @@ struct LocalFileSender {
     return records.contains { $0.name == copy.volume.name && !$0.path.isEmpty }
   }
 
-  /// Sends what has changed. The deploy goes on with a warning when that is not possible.
+  /// Sends what has changed. When that is not possible, the deploy goes on with a warning, or fails with `--use-local`.
   /// - Returns: the notes to print.
   private func update(_ copy: LocalCopy, isDryRun: Bool) async throws -> [String] {
     for part in copy.parts where part.useLocal && !part.hasContent {
@@ -62,6 +69,7 @@ struct LocalFileSender {
       var sync = snapshot.sync
       sync.isDryRun = true
       var answer = try await client.syncFiles(sync, to: copy.volume.name, options.streamOptions)
+      try copy.requireForcedParts(outside: answer.report.conflicts)
       if !isDryRun, answer.report.changesAnything {
         sync.isDryRun = false
         sync.contents = answer.report.written.filter { sync.files[$0]?.kind == .file }
@@ -72,10 +80,7 @@ struct LocalFileSender {
       for warning in messages.warnings { Self.warn(warning) }
       return messages.notes
     } catch let error as WarrenError where error.code != .cancelled {
-      let paths = copy.roots.map(\.path.origin.path).joined(separator: ", ")
-      Self.warn(
-        "\(paths): local changes \(isDryRun ? "would not be" : "were not") sent to volume \(copy.volume.name); "
-          + error.message)
+      Self.warn(try copy.warning(for: error, isDryRun: isDryRun))
       return []
     }
   }
@@ -87,9 +92,7 @@ struct LocalFileSender {
   private func fill(_ volume: Warren_V1_Volume, _ seed: FirstCopy) async throws {
     try await LocalProgram.withTemporaryDirectory { directory in
       let archive = "\(directory)/seed.tar"
-      let follow = seed.members.contains { "/\($0)".hasSuffix("/.") } ? [] : ["--dereference"]
-      try await LocalProgram.run(
-        "tar", ["-C", seed.directory, "-cf", archive] + follow + ["--"] + seed.members, to: "copy \(seed.directory)")
+      try await LocalProgram.run("tar", seed.tarArguments(writingTo: archive), to: "copy \(seed.directory)")
       let create = Warren_V1_CreateVolumeRequest.with {
         $0.name = seed.volume
         $0.labels = volume.labels

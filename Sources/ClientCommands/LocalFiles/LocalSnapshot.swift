@@ -13,22 +13,20 @@ struct LocalSnapshot {
     for part in copy.parts {
       sync.rules[part.subpath] = !part.hasContent ? .skip : part.useLocal ? .overwrite : .merge
     }
+    for path in copy.hidden.all { sync.rules[String(path.unicodeScalars.dropFirst())] = .skip }
+    let refusal = { (problem: LocalTree.Problem) in WarrenError(.failedPrecondition, copy.explain(problem)) }
     for root in copy.roots {
       let source = root.path.mount.source
-      let tree = LocalTree(source)
-      if tree.isPartial {
-        throw WarrenError(
-          .failedPrecondition,
-          "it is too large to send (\(LocalTree.limits)), or cannot be read; to replace all of the volume's data, "
-            + "use 'warren volume import \(copy.volume.name) - --replace'")
-      }
+      let tree = copy.tree(of: root)
+      if let problem = tree.problem { throw refusal(problem) }
       for item in tree.items where !(root.subpath + item.path).isEmpty {
         let path = root.subpath.isEmpty ? String(item.path.unicodeScalars.dropFirst()) : root.subpath + item.path
-        do { try add(item, at: source + item.path, as: path) } catch {
-          throw WarrenError(.failedPrecondition, "\(source + item.path) cannot be read; check its mode", cause: error)
-        }
+        do { try add(item, at: source + item.path, as: path) } catch { throw refusal(.unreadable(source + item.path)) }
       }
     }
+    // Several roots share the limits.
+    if sync.files.count > LocalTree.mostItems { throw refusal(.tooManyItems) }
+    if contents.values.reduce(0, { $0 + $1.count }) > LocalTree.mostBytes { throw refusal(.tooManyBytes) }
     try sync.validate()
   }
 

@@ -18,7 +18,7 @@ struct SyncMessages {
     for root in copy.roots {
       let path = root.path.origin.path
       let names = { (paths: [String]) in Self.names(paths, below: root) }
-      let useLocal = "deploy with --use-local \(Self.shellWord(path))"
+      let useLocal = "deploy with --use-local \(path.shellWord)"
       if let names = names(written) {
         notes.append("\(path): \(isDryRun ? "would send" : "sent") \(names) to \(volume)")
       }
@@ -30,8 +30,9 @@ struct SyncMessages {
       }
       if let conflicts = names(report.conflicts) {
         let others = names(report.changedInCluster).map { ", also of \($0), which only the cluster has changed" } ?? ""
+        let changes = names(written + report.removed) == nil ? "local changes" : "some local changes"
         warnings.append(
-          "\(path): local changes \(isDryRun ? "would not be" : "were not") sent, because \(volume) may have changes "
+          "\(path): \(changes) \(isDryRun ? "would not be" : "were not") sent, because \(volume) may have changes "
             + "of its own to: \(conflicts); to send them, \(useLocal), which moves the cluster's versions to the "
             + "trash\(others)")
       }
@@ -60,10 +61,5 @@ struct SyncMessages {
     if names.isEmpty { return nil }
     let more = names.count > mostNames ? " and \(names.count - mostNames) more" : ""
     return names.prefix(mostNames).joined(separator: ", ") + more
-  }
-
-  private static func shellWord(_ text: String) -> String {
-    text.allSatisfy { $0.isLetter || $0.isNumber || "./_-".contains($0) }
-      ? text : "'\(text.replacing("'", with: "'\\''"))'"
   }
 }

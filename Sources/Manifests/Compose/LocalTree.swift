@@ -12,6 +12,13 @@ package struct LocalTree {
     package var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
   }
 
+  package enum Problem: Equatable {
+    case tooManyBytes
+    case tooManyItems
+    /// With the absolute path.
+    case unreadable(String)
+  }
+
   package static let mostBytes = FileSync.mostBytes
   package static let mostItems = FileSync.mostFiles
   package static let limits = "over \(ByteCount.text(Int64(mostBytes))) or \(mostItems) files"
@@ -19,26 +26,32 @@ package struct LocalTree {
   /// None when it does not exist. Sorted.
   package private(set) var items: [Item] = []
   package private(set) var bytes = 0
-  /// It is over a limit, or cannot be read.
-  package private(set) var isPartial = false
+  /// Why the listing has stopped early.
+  package private(set) var problem: Problem?
 
+  package var isPartial: Bool { problem != nil }
   package var isEmpty: Bool { !isPartial && (items.isEmpty || items.count == 1 && items[0].isDirectory) }
 
-  package init(_ root: String) {
+  /// - Parameter hidden: paths as in `Item`. Such a file is left out, and such a directory is listed without entries.
+  package init(_ root: String, hiding hidden: Set<String> = []) {
     var pending = [""]
     while let path = pending.popLast(), !isPartial {
       var status = stat()
       // As with a bind mount, only a link at the top is followed.
       guard (path.isEmpty ? stat(root, &status) : lstat(root + path, &status)) == 0 else {
-        isPartial = errno != ENOENT
+        if errno != ENOENT { problem = .unreadable(root + path) }
         continue
       }
       let item = Item(path: path, status: status)
+      if item.isFile, hidden.contains(path) { continue }
       items.append(item)
       if item.isFile { bytes += Int(status.st_size) }
-      let names = item.isDirectory ? try? FileManager.default.contentsOfDirectory(atPath: root + path) : []
+      let isListed = item.isDirectory && !hidden.contains(path)
+      let names = isListed ? try? FileManager.default.contentsOfDirectory(atPath: root + path) : []
       pending += (names ?? []).sorted(by: >).map { "\(path)/\($0)" }
-      isPartial = names == nil || bytes > Self.mostBytes || items.count + pending.count > Self.mostItems
+      if names == nil { problem = .unreadable(root + path) }
+      if bytes > Self.mostBytes { problem = .tooManyBytes }
+      if items.count > Self.mostItems { problem = .tooManyItems }
     }
   }
 }

@@ -1,0 +1,33 @@
+import ClusterModel
+
+/// The paths of a volume that no container sees, because each mount of them has another mount on top. Pure.
+struct HiddenPaths {
+  /// One mount of the volume. Paths begin at the volume's top, which is the empty path, and have a leading slash.
+  private struct View {
+    let top: String
+    let covered: [String]
+    let isReadOnly: Bool
+  }
+
+  /// With a leading slash.
+  let all: Set<String>
+  /// Those below a read-only mount, where the runtime cannot create a mount point.
+  let readOnly: Set<String>
+
+  init(of volume: String, in containers: [ContainerSpec]) {
+    let views = containers.flatMap { container in
+      let targets = (container.mounts.map(\.target) + (container.secrets + container.configs).map(\.target))
+        .filter { $0.hasPrefix("/") }.map(\.normalisedPath)
+      return container.mounts.filter { $0.kind == .volume && $0.source == volume }.map { mount in
+        let top = mount.subpath.isEmpty ? "" : "/\(mount.subpath)"
+        let target = mount.target.normalisedPath
+        let covered = targets.filter { $0.hasPrefix(target + "/") }.map { top + String($0.dropFirst(target.count)) }
+        return View(top: top, covered: covered, isReadOnly: mount.readOnly)
+      }
+    }
+    all = Set(views.flatMap(\.covered)).filter { path in
+      views.allSatisfy { !path.overlaps(path: $0.top) || $0.covered.contains(where: path.isWithin) }
+    }
+    readOnly = all.intersection(views.filter(\.isReadOnly).flatMap(\.covered))
+  }
+}

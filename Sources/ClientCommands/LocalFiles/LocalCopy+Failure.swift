@@ -1,0 +1,26 @@
+import ClusterModel
+
+extension LocalCopy {
+  /// For changes that could not be sent.
+  /// - Throws: the same as an error, when `--use-local` asks for them.
+  func warning(for error: WarrenError, isDryRun: Bool) throws(WarrenError) -> String {
+    let paths = roots.map(\.path.origin.path).joined(separator: ", ")
+    let text = "\(paths): local changes \(isDryRun ? "would not be" : "were not") sent to volume \(volume.name)"
+    if forcedParts.isEmpty { return "\(text); \(error.message)" }
+    throw WarrenError(error.code, "\(text), and --use-local requires them; no service was changed; \(error.message)")
+  }
+
+  /// A database is sent whole, so `--use-local` for a path inside it does not resolve its conflict.
+  func requireForcedParts(outside conflicts: [String]) throws(WarrenError) {
+    for part in forcedParts {
+      let above = part.subpath.treePaths
+      guard let conflict = conflicts.first(where: { above.contains($0 == "." ? "" : $0) }),
+        let root = roots.first(where: { above.contains($0.subpath) })
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(part.path.origin.path) is sent only together with \(conflict.quoted), which the cluster may have changed; "
+          + "to move the cluster's versions to the trash, deploy with --use-local \(root.path.origin.path.shellWord)")
+    }
+  }
+}
