@@ -49,8 +49,9 @@ struct PathPlacement {
   }
 
   /// A volume with `o=bind` goes to the node that has its directory.
-  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding]
-  {
+  private func placeBindVolumes(
+    of service: ClusterService, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
     var findings: [Finding] = []
     for mount in service.spec.task.namedVolumes {
       guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
@@ -253,8 +254,9 @@ struct PathPlacement {
   }
 
   /// Why a path that was just placed may be on the wrong node.
-  private func doubts(about record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction) -> [Finding]
-  {
+  private func doubts(
+    about record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction
+  ) -> [Finding] {
     let view = transaction.view
     let spec = claimant.spec
     let isCandidate = { (node: NodeID) in

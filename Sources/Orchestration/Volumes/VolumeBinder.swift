@@ -235,9 +235,9 @@ package struct VolumeBinder {
       let claims = claims(of: task, for: mount)
       let claimed = claims.first { $0.nodeID == node }
       if mount.readOnly, claimed == nil { continue }
-      let existing = bound.first { $0.volume.path == path }?.volume ?? (claims + paths[path]).first {
-        $0.nodeID == node && $0.path == path
-      }
+      let existing =
+        bound.first { $0.volume.path == path }?.volume
+        ?? (claims + paths[path]).first { $0.nodeID == node && $0.path == path }
       var record = existing ?? ClusterVolume(id: newID(), path: path, on: node)
       let isShared = claims.isEmpty && service(task.serviceID)?.spec.sharesPaths == true
       if !record.hasUser(task.serviceName, slot: 0) { record.addUser(user(task, slot: isShared ? 0 : task.slot)) }

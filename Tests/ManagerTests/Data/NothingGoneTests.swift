@@ -37,8 +37,8 @@ import Testing
     #expect(cluster.data(of: "shop_db") == data)
   }
 
-  @Test(arguments: [Deletion.delete, .withStack, .importOver, .renew]) func nowSkipsTheTrash(deletion: Deletion) throws
-  {
+  @Test(arguments: [Deletion.delete, .withStack, .importOver, .renew])
+  func nowSkipsTheTrash(deletion: Deletion) throws {
     let marker = try #require(try perform(deletion, now: true).data.first)
     #expect(cluster.judge.place(of: marker) == nil)
   }
