@@ -80,7 +80,10 @@ package struct Refounding: Sendable, Equatable {
       }
       cluster.restoration = Cluster.Restoration(from: min(backup, earlier?.from ?? backup), at: now)
     }
-    cluster.verifiesData = !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
+    // The image of a task that had not started may have a VOLUME.
+    cluster.verifiesData =
+      !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
+      || backup != nil && view.tasks.contains { $0.desiredState == .running && $0.status.state < .starting }
     cluster.meta.version = view.index
     view.set(cluster)
     endOperations(in: &view)

@@ -121,9 +121,10 @@ struct StackCleanup {
   ) throws -> Progress? {
     let view = transaction.view
     let named = members.filter { $0.kind == .volume }.compactMap { view.volume(named: $0.name) }
+    let deleted = Set(operation.findings.map(\.object))
     let unnamed = view.volumes.filter { volume in
       let wasUsed = volume.lastUsers.contains { $0.stack == operation.subject }
-      if let owner = volume.owner { return operation.services.contains(owner.serviceID) || wasUsed }
+      if let owner = volume.owner { return deleted.contains(ObjectName(.service, owner.serviceName)) || wasUsed }
       return volume.isPath && volume.hasData && wasUsed
     }
     let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }

@@ -71,6 +71,10 @@ extension StoreTransaction {
   mutating func makeCurrent(_ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp) throws {
     try repoint(volume, to: data, on: node, now: now)
     guard let owner = volume.owner else { return }
+    // A task that was placed before the slot had any volume at this path would make itself a new one.
+    let placed = view.service(named: owner.serviceName).map { view.tasks(ofService: $0.id) } ?? []
+    let ofSlot = placed.filter { $0.slot == owner.slot && $0.isPlaced && (owner.slot > 0 || $0.nodeID == node) }
+    try stop(ofSlot.filter { !$0.status.state.isTerminal && !$0.uses(data: data) }, now: now)
     for var other in view.volumes where other.id != volume.id && other.owner?.isCurrent == true {
       guard other.owner?.isSameMount(as: owner) == true, owner.slot > 0 || other.nodeID == node else { continue }
       try stopUsers(of: [other], now: now)

@@ -102,12 +102,17 @@ extension StoreView {
     }
   }
 
-  /// For people: the slots that wait because this volume is not where their other data is.
+  /// For people: the users that cannot have this volume, because it is not where their other data is.
   package func conflicts(ofUsersOf id: VolumeID) -> [String] {
     let resolver = MountResolver(self)
     return (volumeUsers()[id] ?? []).compactMap(service(named:)).compactMap { service in
-      guard case .conflict(let reason) = resolver.home(of: service, slot: 1) else { return nil }
-      return "\(service.spec.name) waits, because \(reason); bring them together with 'warren volume move'"
+      let advice = "bring them together with 'warren volume move'"
+      switch resolver.home(of: service, slot: volume(id)?.owner?.slot ?? 1) {
+      case .conflict(let reason): return "\(service.spec.name) waits, because \(reason); \(advice)"
+      case .node(let node, let reason) where volume(id)?.owner != nil && node != volume(id)?.nodeID:
+        return "\(service.spec.name) runs without it, because \(reason); \(advice)"
+      default: return nil
+      }
     }
   }
 
