@@ -47,7 +47,7 @@ stop_queue() {
 
 # run_queue RUNNERS TIME_LIMIT NAME...: runs all of them, also after a failure, and fails if any did.
 run_queue() {
-  local runners=$1 time_limit=$2 queue name pid
+  local runners=$1 time_limit=$2 queue name limit pid
   mapfile -t queue < <(longest_first "${@:3}")
   declare -gA running=() started=()
   outputs=$(mktemp -d) passed=0 failed=0 failures=()
@@ -59,7 +59,8 @@ run_queue() {
   while [ $((${#queue[@]} + ${#running[@]})) -gt 0 ]; do
     while [ ${#queue[@]} -gt 0 ] && [ ${#running[@]} -lt "$runners" ]; do
       name=${queue[0]} queue=("${queue[@]:1}")
-      timeout --kill-after 60 "$time_limit" "$E2E/run.sh" "$WARREN" "$SEED" "$name" \
+      limit=$(sed -n 's/^# time limit: //p' "$E2E/scenarios/$name.sh")
+      timeout --kill-after 60 "${limit:-$time_limit}" "$E2E/run.sh" "$WARREN" "$SEED" "$name" \
         </dev/null >"$outputs/$name.log" 2>&1 &
       running[$!]=$name started[$name]=$SECONDS
     done

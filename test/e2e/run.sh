@@ -12,7 +12,8 @@
 # queue, longest first according to durations.txt.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")" && pwd)
-# A scenario that takes longer than this many seconds hangs, and fails.
+# A scenario that takes longer than this many seconds hangs, and fails. One may set its own with the line
+# "# time limit: SECONDS".
 time_limit=1200
 
 usage_error() {

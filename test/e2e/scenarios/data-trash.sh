@@ -50,7 +50,7 @@ check "--now" fill rows five --replace --now
 check "keeps no old data" is_in one ""
 
 echo "  -- archives that are not whole"
-cd "$MACHINE"
+cd "$MACHINE" || exit
 { api volume export nothing - 2>/dev/null || true; } | zstd -q >failed-export
 echo 'some text' | gzip >text
 tar -cf no-member -T /dev/null
@@ -61,7 +61,7 @@ head -c 1024 whole | zstd -q >cut-between-members
 gzip <whole | head -c -4 >cut-gzip
 : >empty
 rm "$files/large"
-cd - >/dev/null
+cd "$OLDPWD" || exit
 trash=$(api volume list --deleted -q)
 for archive in failed-export text no-member cut-in-a-member cut-between-members cut-gzip empty; do
   check "$archive is refused" refuses 2 'nothing was imported' api volume import rows "$MACHINE/$archive" --replace
