@@ -19,6 +19,8 @@ class Step:
     moves_tasks: bool = False
     # The keys that it points at another directory, if it says what it leaves behind.
     redirects: set[str] = field(default_factory=set)
+    # The services that it has deployed, which must not wait for a host's earlier name any more.
+    deployed: set[str] = field(default_factory=set)
 
 
 def keys_of(spec: Any, slot: int, variables: tuple[str, ...] = ("WRITES", "READS")) -> set[str]:
@@ -40,8 +42,8 @@ class Cluster:
         self.node_ids = {host: host for host in WORKERS}
         # The host that is off or cut off.
         self.lost: str | None = None
-        # By stack: the nodes that have been removed since its last deploy, and the hosts that they were.
-        self.removed: dict[str, dict[str, str]] = {"a": {}, "b": {}}
+        # The earlier names of the hosts.
+        self.removed: set[str] = set()
         # The keys whose data was deleted or given up, and which a restored store may still have.
         self.resurrected: set[str] = set()
         # The keys whose directory the operator has removed, and those of them that a deploy has warned of.
@@ -54,6 +56,9 @@ class Cluster:
     def mounted(self, stack: str | None = None) -> set[str]:
         specs = [service["spec"] for service in self.services if stack in (None, stack_of(service["spec"]["name"]))]
         return {key for spec in specs for slot in slots_of(spec) or [1] for key in keys_of(spec, slot)}
+
+    def absent_nodes(self) -> set[str]:
+        return self.removed | ({self.node_ids[self.lost]} if self.lost else set())
 
     def host_of(self, key: str) -> str | None:
         marker = self.judge.current.get(key)
@@ -120,8 +125,10 @@ class Cluster:
             return any(kind(key) != "anonymous" for key in keys) and "is down; it waits, because" in table
         if keys & (self.resurrected | self.erased) and re.search("missing|trash|is not in|not on this node", message):
             return True
-        absent = set(self.removed[stack_of(task["serviceName"])])
-        absent |= {self.node_ids[self.lost]} if self.lost else set()
+        absent = set() if task["serviceName"] in self.step.deployed else self.absent_nodes()
+        # An undelete or an adoption has brought one of its volumes back on the other node.
+        if {self.host_of(key) for key in keys if kind(key) != "anonymous"} >= set(WORKERS):
+            absent |= set(self.node_ids.values())
         if any(re.search(rf"\b{node}\b", message) for node in absent):
             return True
         has_data_there = any(self.host_of(key) == self.lost for key in keys if kind(key) != "anonymous")
@@ -140,4 +147,4 @@ class Cluster:
         keys = keys_of({"name": writer.service, "task": task["spec"]}, int(writer.slot))
         is_tied = any(kind(other) != "anonymous" for other in keys) or "_edge" in writer.service
         has_reason = self.step.moves_tasks or self.lost or is_tied and directory.host != self.host_of(key)
-        return bool(has_reason) and "started without its earlier" in task.get("volumeNote", "")
+        return bool(has_reason and re.search("started with.* is kept in volume", task.get("volumeNote", "")))

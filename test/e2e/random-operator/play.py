@@ -64,12 +64,14 @@ class Operator:
         return done
 
     def run(self, *arguments: str, host: str = "h1", refusals: str = "") -> bool:
-        """Returns false if it was refused with one of these patterns."""
+        """Returns false if it was refused with one of these patterns, or because it needs a node that is away."""
         print(f"{host}$ warren {' '.join(arguments)}")
         result = self.hosts.warren(*arguments, host=host)
         print(result.stdout + result.stderr, end="")
         self.cluster.step.output += result.stdout + result.stderr
-        if result.returncode != 0 and not (refusals and re.search(refusals, result.stderr)):
+        absent = self.cluster.absent_nodes()
+        patterns = [refusals, *(rf"node {node}\b.*(cannot be reached|is down|was removed)" for node in absent)]
+        if result.returncode != 0 and not any(pattern and re.search(pattern, result.stderr) for pattern in patterns):
             raise Failure(f"the command ended with {result.returncode}")
         return result.returncode == 0
 
@@ -119,7 +121,7 @@ class Operator:
             (directory / "files/code").write_text(str(self.number))
         print(f"file: {stack.summary()}")
         arguments = ("stack", "deploy", "-c", f"/{path}/compose.yaml", stack.name, "--detach", *options)
-        if not self.run(*arguments, host=host, refusals=self.conflicts()):
+        if not self.run(*arguments, host=host, refusals=CONFLICTS):
             return False
         self.files[stack.name] = stack
         used = {source for service in stack.services for source in service.sources}
@@ -128,12 +130,9 @@ class Operator:
             for source in set(one.sources) & set(other.sources):
                 self.judge.allow_sharing(stack.mount(one, source)[1], *map(stack.service_name, (one, other)))
         if not self.cluster.lost:
-            self.cluster.removed[stack.name].clear()
+            self.cluster.step.deployed |= {stack.service_name(service) for service in stack.services}
         self.judge_change(stack.name)
         return True
-
-    def conflicts(self) -> str:
-        return CONFLICTS + ("|cannot be reached|is down" if self.cluster.lost else "")
 
     def judge_change(self, stack: str) -> None:
         """Of a deploy or a rollback that was accepted."""
@@ -164,7 +163,8 @@ class Operator:
         if not self.stacks():
             return False
         stack = self.rng.choice(self.stacks())
-        if self.run("stack", "rollback", stack, "--detach", refusals=f"{self.conflicts()}|no earlier|does not exist"):
+        refusals = f"{CONFLICTS}|no earlier deploy|would start empty"
+        if self.run("stack", "rollback", stack, "--detach", refusals=refusals):
             self.external.pop(stack, None)
             self.judge_change(stack)
         return True
@@ -178,7 +178,7 @@ class Operator:
             return False
         spec = self.rng.choice(self.replicated())
         replicas = self.rng.choice([count for count in range(3) if count != len(slots_of(spec))])
-        self.run("service", "scale", spec["name"], "--replicas", str(replicas), "--detach", refusals=self.conflicts())
+        self.run("service", "scale", spec["name"], "--replicas", str(replicas), "--detach", refusals=CONFLICTS)
         return True
 
     def renew(self) -> bool:
@@ -210,7 +210,7 @@ class Operator:
             own = re.compile(f"(volume|global|anonymous):({stack}_|common)")
             kept = others | self.external.get(stack, set())
             options = ["--volumes", *self.trash(self.markers(lambda key: bool(own.match(key)) and key not in kept))]
-        self.run("stack", "delete", stack, *options, refusals="cannot be reached" if self.cluster.lost else "")
+        self.run("stack", "delete", stack, *options)
         return True
 
     def prune(self) -> bool:
@@ -269,7 +269,7 @@ class Operator:
         if self.rng.random() < 0.3:
             if self.run(*command, refusals="nothing was imported"):
                 raise Violation(f"rule 2: an import without --replace took the place of {key}")
-        elif self.run(*command, "--replace", *self.trash({directory.marker}), refusals="was removed"):
+        elif self.run(*command, "--replace", *self.trash({directory.marker})):
             self.judge.expect(key, marker, directory.host)
         return True
 
@@ -344,6 +344,7 @@ class Operator:
             node = f"{host}n{self.number}"
             stop = self.rng.choice([f"ends TERM {host}", f"fleet_power_off {host}; boot {host}"])
             self.shell(f"{stop}; w {host} leave --force; join {host} {node}")
+            self.cluster.removed.add(self.cluster.node_ids[host])
             self.cluster.node_ids[host] = node
         self.forget_old_nodes()
         self.cluster.settle()
@@ -354,8 +355,6 @@ class Operator:
         for node in self.hosts.query("node", "list"):
             if node["id"][:2] in WORKERS and node["id"] not in self.cluster.node_ids.values():
                 self.run("node", "remove", node["id"], "--force")
-                for removed in self.cluster.removed.values():
-                    removed[node["id"]] = node["id"][:2]
 
     def back_up(self) -> bool:
         path = str(self.hosts.fleet / f"backup-{self.number}")
