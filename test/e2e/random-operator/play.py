@@ -41,11 +41,12 @@ class Operator:
             (self.hosts.disk(self.rng.choice(WORKERS)) / f"srv/{name}-device").mkdir()
 
     def play(self, steps: int) -> Counter[str]:
+        # Those that are seldom possible have large weights.
         weights: dict[Callable[[], bool], int] = {
-            self.deploy: 30, self.scale: 6, self.roll_back: 6, self.delete_stack: 6, self.delete_volume: 5,
-            self.prune: 5, self.undelete: 8, self.renew: 3, self.move: 6, self.import_volume: 6, self.use_local: 3,
-            self.erase: 4, self.lose_node: 4, self.return_node: 25, self.release: 12, self.adopt: 6, self.rejoin: 2,
-            self.back_up: 5, self.restore: 4,
+            self.deploy: 30, self.scale: 6, self.roll_back: 6, self.delete_stack: 6, self.delete_volume: 8,
+            self.prune: 5, self.undelete: 8, self.renew: 3, self.move: 6, self.import_volume: 6, self.use_local: 12,
+            self.erase: 4, self.lose_node: 4, self.return_node: 25, self.release: 25, self.adopt: 20, self.rejoin: 2,
+            self.back_up: 4, self.restore: 6,
         }  # fmt: skip
         done: Counter[str] = Counter()
         while self.number < steps:
@@ -229,7 +230,10 @@ class Operator:
         if not (found := self.pick_volume()):
             return False
         directory, key = found
-        options = [] if key in self.cluster.mounted() else self.trash({directory.marker})
+        is_used = key in self.cluster.mounted()
+        if is_used and self.rng.random() < 0.8:
+            return False
+        options = [] if is_used else self.trash({directory.marker})
         if self.run("volume", "delete", key.split(":")[1], *options, refusals="in use by|does not exist"):
             self.cluster.settle()
             if key in self.judge.current or options and directory.marker in self.judge.data:

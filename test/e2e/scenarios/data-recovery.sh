@@ -43,7 +43,8 @@ check "and so does the mount point itself" eventually 20 waits boot_point '/srv/
 check "a named volume" eventually 20 waits boot_named 'boot_rows'
 check "and an anonymous one" eventually 20 waits boot_anonymous 'volume'
 check "nothing else has started" sees relative
-check "no directory was made" equal "$(on h2 find /srv/disk /srv/point -mindepth 1)$(find "$MACHINE/disks/volumes" -name data)" ""
+check "no directory was made" \
+  equal "$(on h2 find /srv/disk /srv/point -mindepth 1)$(find "$MACHINE/disks/volumes" -name data)" ""
 on h2 umount /var/lib/warren/volumes
 mount_disks
 check "with the disks, they start by themselves" eventually 90 sees "${kinds[@]}"
@@ -54,7 +55,10 @@ api volume create moved --node h2 >/dev/null
 api volume create late --node h3 >/dev/null
 check "a volume" create moved --mount moved:/d
 mark moved /d before
+create updated --mount updated:/d >/dev/null 2>&1
+mark updated /d updated
 check "a backup" api cluster backup "$log/backup"
+api service update updated --force >/dev/null 2>&1
 check "the volume moves" api volume move moved --to h3
 mark moved /d after
 for name in late unknown; do
@@ -65,6 +69,7 @@ home=$(node_of unknown)
 check "the backup is restored" restore "$log/backup" m2
 check "the service has the newest data" has moved /d after
 check "on the node that it moved to" runs_on moved h3
+check "a task that was replaced since starts again" has updated /d updated
 mkdir "$MACHINE/import" && echo imported >"$MACHINE/import/marker"
 tar -C "$MACHINE/import" -cf "$MACHINE/import.tar" .
 check "an import does not overwrite what was written since" refuses 4 'nothing was imported' \
@@ -86,7 +91,8 @@ IMAGE=web:volume create cache >/dev/null 2>&1
 api node activate h2 >/dev/null
 mark cache /www cache
 fleet_power_off h3
-check "a volume's task waits, and says where the data is" eventually 30 says 'h3 is down; volume moved is there' api service ps moved
+check "a volume's task waits, and says where the data is" \
+  eventually 30 says 'h3 is down; volume moved is there' api service ps moved
 check "and so does a path's" says '/srv/lost is there' api service ps lost_db
 check "a task with an anonymous volume fails over" eventually 30 runs_on cache h2
 check "and says what it left" says 'on node h3' running cache '.[0].volumeNote'
@@ -100,9 +106,12 @@ check "prune" api volume prune --yes
 check "keeps the anonymous volume that the failover left" is_in cache h3:volume
 
 echo "  -- another name"
-check "the machine leaves" w h3 leave --force
-check "its daemon ends" eventually 20 is_off h3
+ends TERM h3
+servers=$(on h3 pgrep -x httpd | xargs)
+check "the machine leaves while its daemon is stopped" w h3 leave --force
 check "it joins under another name" join h3 e3
+have_ended() { [ -n "$servers" ] && ! on h3 ps -o stat= -p "$servers" | grep -v Z; }
+check "its old containers end" eventually 30 have_ended
 check "the tasks wait" eventually 20 waits moved h3
 check "the stack is deployed again" says 'node e3' deploy laptop:lost lost
 check "and has its data" has lost_db /d lost

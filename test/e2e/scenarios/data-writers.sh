@@ -30,7 +30,8 @@ done
 
 echo "  -- blue-green"
 create named --mount blue:/d >/dev/null 2>&1
-check "is refused for a named volume" refuses 2 'blue-green' api service update named --strategy blue-green --env-add A=1
+check "is refused for a named volume" \
+  refuses 2 'blue-green' api service update named --strategy blue-green --env-add A=1
 IMAGE=web:volume create image >/dev/null 2>&1
 task=$(running image '.[].id')
 check "and for an image's VOLUME" refuses 1 'VOLUME of its image' \
@@ -62,11 +63,12 @@ check "and cannot write to it" refuses 1 'Read-only' run reader 'echo >/d/inner/
 
 echo "  -- a subpath that another container turns into a link"
 put h2 host/marker host
+owner=$(svc owner rows:/d 'placement: {constraints: [node.id==h2]}')
 parts='{type: volume, source: rows, target: /d, volume: {subpath: part}}'
-compose h2:sub "$(svc owner rows:/d 'placement: {constraints: [node.id==h2]}')" 'volumes: {rows: }'
+compose h2:sub "$owner" 'volumes: {rows: }'
 deploy h2:sub sub >/dev/null 2>&1
 run sub_owner 'busybox mkdir /d/part && echo part >/d/part/marker'
-compose h2:sub "$(svc owner rows:/d 'placement: {constraints: [node.id==h2]}')" "$(svc user "$parts")" 'volumes: {rows: }'
+compose h2:sub "$owner" "$(svc user "$parts")" 'volumes: {rows: }'
 check "a service mounts the subpath" deploy h2:sub sub
 check "and has its files" has sub_user /d part
 run sub_owner 'cd /d && busybox mv part real && busybox ln -s /srv/host part'

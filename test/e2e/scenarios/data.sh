@@ -105,6 +105,16 @@ markers() {
 check "and has the device on each node" equal "$(markers global_agent)" "device-h2 device-h3"
 api stack delete global >/dev/null 2>&1
 
+for host in h2 h3; do
+  put $host "only-$host/marker" "only-$host"
+  compose laptop:bound "$(svc db 'device:/d, ./files:/files')" \
+    "volumes: {device: {driver_opts: {type: none, o: bind, device: /srv/only-$host}}}"
+  put laptop bound/files/code text
+  check "a bind volume of $host beside a copy from the laptop" deploy laptop:bound "bound-$host"
+  check "is on the node of its device" has "bound-${host}_db" /d "only-$host"
+  api stack delete "bound-$host" >/dev/null 2>&1
+done
+
 echo "  -- renames"
 compose laptop:names "$(svc db rows:/d)" 'volumes: {rows: }'
 deploy laptop:names names >/dev/null 2>&1
@@ -126,7 +136,8 @@ mark anonymous_cache /www cache
 compose laptop:anonymous "$(IMAGE=web:volume svc store '')"
 home=$(node_of anonymous_cache)
 check "a service with an anonymous volume is renamed" tell deploy laptop:anonymous anonymous --prune
-check "the deploy says what is left" told "^warning: volume .* on node $home is left behind; it was /www of anonymous_cache"
+check "the deploy says what is left" \
+  told "^warning: volume .* on node $home is left behind; it was /www of anonymous_cache"
 check "and that stays" is_in cache "$home:volume"
 
 compose laptop:below "$(IMAGE=web:volume svc db rows:/www/rows)" 'volumes: {rows: }'
