@@ -137,7 +137,8 @@ class Cluster:
 
     def _is_excused(self, writer: Writer, directory: Directory) -> bool:
         key = writer.key
-        if key not in self.judge.current and key in self.resurrected:
+        # A slot whose latest anonymous volume was deleted may get one that an earlier failover left behind.
+        if key not in self.judge.current and (key in self.resurrected or kind(key) == "anonymous"):
             return True
         if key in self.step.redirects or key in self.remade:
             return key in self.remade or "left behind" in self.step.output

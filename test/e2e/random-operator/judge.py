@@ -133,11 +133,12 @@ class Judge:
         data.writers.add(writer)
         self.keys.add(writer.key)
         expected = self.current.get(writer.key)
-        if is_restart or marker == expected:
+        if marker == expected or is_restart and expected is not None:
             return
-        if not (is_new and expected is None or is_excused(writer, directory)):
+        if is_new and expected is None or is_excused(writer, directory):
+            self.current[writer.key] = marker
+        elif not is_restart:
             raise Violation(f"{got} {'the new ' if is_new else ''}{place}, not {expected or 'a new directory'}")
-        self.current[writer.key] = marker
 
     def _check_one_writer(self, directory: Directory) -> None:
         last = {writer: line for line, writer in enumerate(directory.log)}
