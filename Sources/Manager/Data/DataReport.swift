@@ -180,7 +180,7 @@ struct DataReport {
     return candidates.compactMap { old, mount in
       let record = view.volume(old.id).flatMap { $0.hostPath == old.hostPath ? $0 : nil } ?? old
       guard record.hasData, record.disposal == nil, record.options.isEmpty, seen.insert(record.id).inserted,
-        survey.state(of: record.path, on: record.nodeID) != .missing, !used.contains(where: record.overlaps),
+        !used.contains(where: record.overlaps),
         isAnyNew || isAnyCreated || !stillRunning.contains(record.id)
       else { return nil }
       let was = mount.map { "it was \($0)" } ?? "\(record.lastUsers.last?.service ?? "a service") used it last"

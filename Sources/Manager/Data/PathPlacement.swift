@@ -109,10 +109,12 @@ struct PathPlacement {
     let claimed = paths.sorted().flatMap { records[$0] }.filter { $0.hasUser(name) }
     // A constraint that is mistyped in a running service must not start it empty.
     let pins = transaction.view.service(service.id)?.pins ?? [:]
-    // But to copy the files and change the constraint is how a path is moved.
+    // But to copy the files and change the constraint is how a path is moved. A recorded path is not such a copy.
     let uncopied = claimed.filter { record in
       let isUsable = usableNodes(for: Claimant(service: service, slot: 0), record.path, in: transaction.view)
-      return record.hasData && !survey.nodes(where: record.path, is: .hasContent).contains(where: isUsable)
+      let recorded = records.overlapping(record.path).compactMap(\.nodeID)
+      let filled = survey.nodes(where: record.path, is: .hasContent).filter(isUsable)
+      return record.hasData && (filled.isEmpty || filled.contains(where: recorded.contains))
     }
     let held = Set(uncopied.compactMap(\.nodeID)).intersection(pins.values)
     for var record in claimed {

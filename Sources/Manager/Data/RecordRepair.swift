@@ -52,8 +52,23 @@ struct RecordRepair {
         findings += try noteNewerPaths(of: service, in: &transaction)
       }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+      findings += volumesOfFormerNames(of: service, in: transaction.view)
     }
     return findings
+  }
+
+  /// Warns of a global service's data on a machine that had another name when it wrote that.
+  private func volumesOfFormerNames(of service: ClusterService, in view: StoreView) -> [Finding] {
+    guard service.spec.mode == .global else { return [] }
+    return service.volumeNames(ofSlot: 0).flatMap { name in
+      survey.strays(in: view) { $0.name.lowercased().hasPrefix("\(name)@") }.compactMap { found in
+        let own = "\(name)@\(found.node)"
+        guard view.volume(named: own)?.hasData != true else { return nil }
+        let advice = "to use that: warren volume adopt \(found.copy.dataID) --name \(own)"
+        let text = "node \(found.node) has \(found.copy.name), which \(service.spec.name) does not mount; \(advice)"
+        return Finding(.dataLeftBehind, ObjectName(.volume, found.copy.name), on: found.node, text: text)
+      }
+    }
   }
 
   /// Only their names: on all nodes but its first, a global service has a volume `NAME@NODE`.

@@ -55,15 +55,18 @@ struct RelativePaths {
       return (try create(for: use, of: spec, in: &transaction), "")
     }
     if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
+      if record.isPath, record.hasData, !use.mount.usesLocal {
+        let start = use.mount.hasContent ? "is now" : "starts empty in"
+        let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
+        let text = "\(record.placeText) had data and is missing; \(use.text) \(start) \(use.source); \(advice)"
+        findings.append(record.finding(.dataMissing, text))
+        // So it is not reported as left behind, too.
+        record.hasData = false
+      }
       try retire(record, in: &transaction)
       // The client has sent its files under another name, because the directory's record still had this one.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (copy, "") }
-      if record.isPath, record.hasData, !use.mount.usesLocal, !use.mount.hasContent {
-        let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
-        let text = "\(record.placeText) had data and is missing; \(use.text) starts empty in \(use.source); \(advice)"
-        findings.append(record.finding(.dataMissing, text))
-      }
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
     if let node = plan.survey.successor(of: record, in: transaction.view, where: { _ in record.isPath }) {

@@ -87,6 +87,7 @@ import WarrenProto
     let file = DataFile(DataService("db", .path("/mnt/db")))
     try cluster.up(file, from: .on(1))
     cluster.reboot(1, without: "/mnt")
+    try cluster.settle()
     #expect(try cluster.up(file).text(.dataMissing).contains("/mnt/db on node n1 had data and is missing"))
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }

@@ -42,7 +42,7 @@ run nest_db 'echo rows >/d/file'
 project nest 'db=["./data/db:/d"]' 'backup=["./data:/all:ro"]'
 check "a reader of the outer one is added" deploy
 check "and sees the inner one's data" prints nest_backup 'cat /all/db/file' rows
-check "the next deploy changes nothing" equal "$(deploy 2>/dev/null | grep -vc unchanged)" 0
+check "the next deploy changes nothing" equal "$(deploy nest 2>/dev/null | grep -vc unchanged)" 0
 
 echo "  -- a writer that is not deployed"
 project certs 'web=["./certs:/c:ro"]' 'issuer=["./certs:/c"], profiles: [tools]'

@@ -112,7 +112,9 @@ extension DataJudge {
         if isRemade { forget([entry.marker]) }
         // A constraint does not take a service from data that it has had, unless that was asked for.
         let hasHad = users[name]?.contains(service.id) == true && !use.mayStayBehind
-        let isExcluded = !hasHad && !service.spec.allows(node: change.after.node(place.machine.id))
+        let isExcluded =
+          (!hasHad || hasCopy(of: place, for: service, change))
+          && !service.spec.allows(node: change.after.node(place.machine.id))
         let isLeft =
           name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
         // Without a record, a path with files on several nodes is ambiguous, and a silent node's data is unknown.
@@ -122,6 +124,15 @@ extension DataJudge {
         if isLeft || isGuessed { account.entries[name] = nil }
         if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
       }
+    }
+  }
+
+  /// Whether a node that the service may run on has files in that path which the store takes for the operator's copy.
+  private func hasCopy(of place: Place, for service: ClusterService, _ change: Change) -> Bool {
+    machines.contains { machine in
+      let markers = machine.disk.markers(in: place.directory)
+      return service.spec.allows(node: change.after.node(machine.id)) && !markers.isEmpty
+        && (hasRestored || markers.allSatisfy { names[$0] == nil })
     }
   }
 
