@@ -65,15 +65,23 @@ package actor Dispatcher {
   /// A session the node already has ends: the newer one is the worker's.
   /// - Parameters:
   ///   - isHere: whether it is this machine's worker. Others come only after they were admitted, and not after they were removed.
+  ///   - isManager: what the certificate of the session says.
   ///   - silence: asked when the session ends: how long nothing had been heard of the worker by then. The grace of its node is shorter by that.
   /// - Throws: `invalidArgument` when the node's id or labels are not valid; `failedPrecondition` when it is no node of the cluster; what
   ///   storing the node throws.
   package func openSession(
-    node: ClusterNode, isHere: Bool = true, silence: @escaping @Sendable () -> Duration = { .zero }
+    node: ClusterNode, isHere: Bool = true, isManager: Bool? = nil,
+    silence: @escaping @Sendable () -> Duration = { .zero }
   ) async throws -> AsyncThrowingStream<Assignment, any Error> {
     // Marking the node down may have been decided before, and stored after the node was found ready here.
     repeat { try await register(node, isHere: isHere) } while store.view.node(node.id)?.state == .down
     try checkRunning()
+    // The role may have changed since the certificate was checked. That change would not end this session, which is
+    // how a node learns of it.
+    if let isManager, store.view.node(node.id)?.roles.contains(.manager) == !isManager {
+      throw WarrenError(
+        .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
+    }
     let number = nextNumber()
     let (stream, continuation) = WorkerSession.Stream.makeStream(bufferingPolicy: .bufferingOldest(WorkerSession.unreadLimit))
     let id = node.id

@@ -15,12 +15,14 @@ struct HostedSession: Sendable {
   private let timing: SessionTiming
   private let clock: any Clock<Duration>
   private let peer: NodeID
+  private let isManager: Bool?
   private let response: RPCWriter<Warren_V1_ManagerMessage>
   private let gate: NIOLockedValueBox<SessionGate>
 
   init(of peer: NodeID, at service: WorkerSessionService, response: RPCWriter<Warren_V1_ManagerMessage>) throws {
     self.peer = peer
     self.response = response
+    isManager = service.isCallerManager()
     dispatcher = try service.dispatcher()
     workers = service.workers
     managers = service.managers
@@ -61,7 +63,9 @@ struct HostedSession: Sendable {
       throw WarrenError(.invalidArgument, "the session of node \(peer) does not begin with open; send it first")
     }
     let session = workers.newSession()
-    let assignments = try await dispatcher.openSession(node: node, isHere: false) { [gate] in gate.withLockedValue { $0.silence } }
+    let assignments = try await dispatcher.openSession(node: node, isHere: false, isManager: isManager) { [gate] in
+      gate.withLockedValue { $0.silence }
+    }
     try await response.write(
       .with {
         $0.opened.workerInterval = timing.workerInterval.wire

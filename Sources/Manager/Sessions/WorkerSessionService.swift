@@ -16,6 +16,7 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   let managers: ManagerListFeed
   let timing: SessionTiming
   let clock: any Clock<Duration>
+  let isCallerManager: @Sendable () -> Bool?
   private let identify: Identify
 
   /// - Parameters:
@@ -23,16 +24,19 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   ///   - workers: learns which workers can be asked for logs, commands and images.
   ///   - managers: has to run.
   ///   - clock: for heartbeats.
+  ///   - isCallerManager: by the certificate of the current call; nil when there is none.
   package init(
     dispatcher: @escaping @Sendable () throws -> Dispatcher, workers: ConnectedWorkers, managers: ManagerListFeed,
     timing: SessionTiming = SessionTiming(),
-    clock: any Clock<Duration> = .continuous, identify: @escaping Identify
+    clock: any Clock<Duration> = .continuous, isCallerManager: @escaping @Sendable () -> Bool? = { nil },
+    identify: @escaping Identify
   ) {
     self.dispatcher = dispatcher
     self.workers = workers
     self.managers = managers
     self.timing = timing
     self.clock = clock
+    self.isCallerManager = isCallerManager
     self.identify = identify
   }
 

@@ -98,8 +98,9 @@ struct ManagerRole: NodeRole {
     let workers = ConnectedWorkers()
     let sessions = WorkerSessionService(
       dispatcher: { try control.duties.dispatcher() }, workers: workers, managers: managers,
-      timing: SessionTiming(downAfter: configuration.nodeDownAfter)
-    ) { _ in try AuthorizedCall.callingNode() }
+      timing: SessionTiming(downAfter: configuration.nodeDownAfter),
+      isCallerManager: { AuthorizedCall.current?.caller.identity.map { $0.role == .manager } },
+      identify: { _ in try AuthorizedCall.callingNode() })
     let api = ManagerAPI(
       store: store, log: log, overview: { log.overview }, rollCall: { await log.rollCall() },
       identity: .init(

@@ -122,6 +122,17 @@ import WarrenProto
     }
   }
 
+  @Test func aSessionIsRefusedWhenTheRoleChangedAfterTheCertificateWasChecked() async throws {
+    try await APIFixture.run { fixture in
+      try await Self.put(fixture)
+      let worker = try #require(fixture.store.view.node("w1"))
+      let dispatcher = Dispatcher(store: fixture.store, logger: APIFixture.logger)
+      let refusal = await failure { _ = try await dispatcher.openSession(node: worker, isManager: true) }
+      #expect(refusal?.message.contains("has another role now") == true)
+      _ = try await dispatcher.openSession(node: worker, isManager: false)
+    }
+  }
+
   @Test func aRemovedNodeDoesNotComeBackByItsSession() async throws {
     try await APIFixture.run { fixture in
       try await Self.put(fixture)
