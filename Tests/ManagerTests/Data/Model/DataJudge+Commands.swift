@@ -131,8 +131,10 @@ extension DataJudge {
   private func hasCopy(of place: Place, for service: ClusterService, _ change: Change) -> Bool {
     machines.contains { machine in
       let markers = machine.disk.markers(in: place.directory)
+      // A release forgets the record, so what it has left counts as a copy, too.
+      let isUnrecorded = !account.entries.values.contains { markers.contains($0.marker) }
       return service.spec.allows(node: change.after.node(machine.id)) && !markers.isEmpty
-        && (hasRestored || markers.allSatisfy { names[$0] == nil })
+        && (hasRestored || isUnrecorded)
     }
   }
 
