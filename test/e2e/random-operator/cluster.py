@@ -144,8 +144,11 @@ class Cluster:
             return key in self.remade or "left behind" in self.step.output
         if kind(key) not in ("anonymous", "global") or key not in self.judge.current:
             return False
+        if kind(key) == "global" and self.removed and re.search(f"{key.split(':')[1]}@.*adopt", self.step.output):
+            return True
         task = self.hosts.query("task", "inspect", writer.task)
         keys = keys_of({"name": writer.service, "task": task["spec"]}, int(writer.slot))
         is_tied = any(kind(other) != "anonymous" for other in keys) or "_edge" in writer.service
-        has_reason = self.step.moves_tasks or self.lost or is_tied and directory.host != self.host_of(key)
+        has_moved = is_tied and directory.host != self.host_of(key)
+        has_reason = self.step.moves_tasks or self.lost or has_moved or kind(key) == "global" and self.removed
         return bool(has_reason and re.search("started with.* is kept in volume", task.get("volumeNote", "")))

@@ -92,7 +92,7 @@ api node activate h2 >/dev/null
 mark cache /www cache
 fleet_power_off h3
 check "a volume's task waits, and says where the data is" \
-  eventually 30 says 'h3 is down; volume moved is there' api service ps moved
+  eventually 30 says 'h3 is down; it waits, because volume moved is there' api service ps moved
 check "and so does a path's" says '/srv/lost is there' api service ps lost_db
 check "a task with an anonymous volume fails over" eventually 30 runs_on cache h2
 check "and says what it left" says 'on node h3' running cache '.[0].volumeNote'
