@@ -99,7 +99,7 @@ compose laptop:global "$(svc agent device:/d 'mode: global')" \
   'volumes: {device: {driver_opts: {type: none, o: bind, device: /srv/device}}}'
 check "is deployed" deploy laptop:global global
 markers() {
-  for task in $(running "$1" '.[].id'); do api service exec "$1" --task "$task" -- cat /d/marker </dev/null; done |
+  for task in $(running "$1" '.[].id'); do api service exec --task "$task" "$1" -- cat /d/marker </dev/null; done |
     sort | xargs
 }
 check "and has the device on each node" equal "$(markers global_agent)" "device-h2 device-h3"
