@@ -82,7 +82,7 @@ class Cluster:
         for container in containers:
             for key, marker in container.view.items():
                 self.judge.check_view(container.service, key, marker)
-        for keys in (self.resurrected, self.erased, self.remade):
+        for keys in (self.resurrected, self.erased, self.remade, self.judge.unassigned):
             keys -= {key for container in containers for key, marker in container.view.items() if marker}
 
     def _unrest(self, tasks: list[Any], running: set[str]) -> list[str]:

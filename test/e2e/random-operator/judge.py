@@ -63,6 +63,8 @@ class Judge:
         # The markers that a command has named for the trash, and those that may be gone for good.
         self.deletable: set[str] = set()
         self.purgeable: set[str] = set()
+        # The keys of spread paths after a restore. Only the store knew which replica had which node's directory.
+        self.unassigned: set[str] = set()
         # A key, with two services that one file has given it to, or two stacks that were warned.
         self.shared: set[tuple[str, frozenset[str]]] = set()
 
@@ -124,6 +126,8 @@ class Judge:
             return
         got = f"rule 1: {writer.service}.{writer.slot} ({writer.task}) mounts {writer.key} and gets"
         place = f"{marker} in {directory.path}"
+        if data.key != writer.key and {data.key, writer.key} <= self.unassigned and data.key[:-1] == writer.key[:-1]:
+            self._exchange(data.key, writer.key)
         if data.key != writer.key:
             raise Violation(f"{got} {place}, the data of {data.key}")
         if not data.writers <= set(directory.log):
@@ -139,6 +143,12 @@ class Judge:
             self.current[writer.key] = marker
         elif not is_restart:
             raise Violation(f"{got} {'the new ' if is_new else ''}{place}, not {expected or 'a new directory'}")
+
+    def _exchange(self, one: str, other: str) -> None:
+        swapped = {one: other, other: one}
+        self.current = {swapped.get(key, key): marker for key, marker in self.current.items()}
+        for data in self.data.values():
+            data.key = swapped.get(data.key, data.key)
 
     def _check_one_writer(self, directory: Directory) -> None:
         last = {writer: line for line, writer in enumerate(directory.log)}

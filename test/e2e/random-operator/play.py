@@ -373,6 +373,7 @@ class Operator:
         self.shell(f"restore {path} m{self.number}")
         self.cluster.step.moves_tasks = True
         self.external.clear()
+        self.judge.unassigned = {key for key in self.judge.keys if kind(key) == "spread"}
         self.cluster.resurrected |= self.judge.keys - set(self.judge.current)
         unknown = [host for host in WORKERS if node_ids[host] != self.cluster.node_ids[host]]
         for host in WORKERS:
