@@ -109,7 +109,10 @@ class Operator:
         stack, edit = self.files[name].edited(self.rng, volumes)
         print(f"edit: {edit}")
         host, checkout = self.rng.choice([each for each in CHECKOUTS if each[0] != self.cluster.lost])
-        self.deploy_file(stack, host, checkout, *(["--prune"] if self.rng.random() < 0.8 else []))
+        options = ["--prune"] if self.rng.random() < 0.8 else []
+        if not self.deploy_file(stack, host, checkout, *options) and name not in self.stacks():
+            # Its data is on two nodes, which few edits would change.
+            self.files[name] = Stack.random(name, self.rng)
         return True
 
     def deploy_file(self, stack: Stack, host: str, checkout: str, *options: str) -> bool:
@@ -234,7 +237,9 @@ class Operator:
         if is_used and self.rng.random() < 0.8:
             return False
         options = [] if is_used else self.trash({directory.marker})
-        if self.run("volume", "delete", key.split(":")[1], *options, refusals="in use by|does not exist"):
+        # After a restore the cluster may not know it.
+        refusals = "in use by|does not exist|in the trash already"
+        if self.run("volume", "delete", key.split(":")[1], *options, refusals=refusals):
             self.cluster.settle()
             if key in self.judge.current or options and directory.marker in self.judge.data:
                 raise Failure(f"{key} was not deleted")
