@@ -123,7 +123,8 @@ class Cluster:
             # The task's status is the last that its node reported, so only the table can explain it.
             table = self.hosts.warren("service", "ps", task["serviceName"]).stdout
             return any(kind(key) != "anonymous" for key in keys) and "is down; it waits, because" in table
-        if keys & (self.resurrected | self.erased) and re.search("missing|trash|is not in|not on this node", message):
+        says_gone = re.search("missing|trash|is not in|not on this node|which was removed", message)
+        if keys & (self.resurrected | self.erased) and says_gone:
             return True
         absent = set() if task["serviceName"] in self.step.deployed else self.absent_nodes()
         # An undelete or an adoption has brought one of its volumes back on the other node.
