@@ -119,13 +119,13 @@ class Cluster:
         """Only for data that is out of reach, and it has to say where that is."""
         message = task["status"].get("message", "")
         keys = keys_of({"name": task["serviceName"], "task": task["spec"]}, task.get("slot", 0))
+        says_gone = re.search("missing|trash|is not in|not on this node|which was removed", message)
+        if keys & (self.resurrected | self.erased) and says_gone:
+            return True
         if self.lost and task.get("nodeId") == self.node_ids[self.lost]:
             # The task's status is the last that its node reported, so only the table can explain it.
             table = self.hosts.warren("service", "ps", task["serviceName"]).stdout
             return any(kind(key) != "anonymous" for key in keys) and "is down; it waits, because" in table
-        says_gone = re.search("missing|trash|is not in|not on this node|which was removed", message)
-        if keys & (self.resurrected | self.erased) and says_gone:
-            return True
         absent = set() if task["serviceName"] in self.step.deployed else self.absent_nodes()
         # An undelete or an adoption has brought one of its volumes back on the other node.
         if {self.host_of(key) for key in keys if kind(key) != "anonymous"} >= set(WORKERS):
