@@ -355,15 +355,12 @@ class Operator:
             self.shell(f"{stop}; w {host} leave --force; join {host} {node}")
             self.cluster.removed.add(self.cluster.node_ids[host])
             self.cluster.node_ids[host] = node
-        self.forget_old_nodes()
-        self.cluster.settle()
-        for name in self.stacks():
-            self.deploy_file(self.files[name], *self.rng.choice(CHECKOUTS), "--prune")
-
-    def forget_old_nodes(self) -> None:
         for node in self.hosts.query("node", "list"):
             if node["id"][:2] in WORKERS and node["id"] not in self.cluster.node_ids.values():
                 self.run("node", "remove", node["id"], "--force")
+        self.cluster.settle()
+        for name in self.stacks():
+            self.deploy_file(self.files[name], *self.rng.choice(CHECKOUTS), "--prune")
 
     def back_up(self) -> bool:
         path = str(self.hosts.fleet / f"backup-{self.number}")
