@@ -13,7 +13,7 @@ struct RelativePaths {
   static let constraint = "node.id=="
   /// On the record of a copy that holds one file, since a later checkout may lack it.
   static let fileLabel = "io.warren.path.file"
-  /// On the record of a directory that went missing, and that another one has replaced: the relative path that it was.
+  /// On the record of a directory that another one has replaced: the relative path that it was.
   static let formerLabel = "io.warren.path.former"
   /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
   static let nestsLabel = "io.warren.path.nests"
@@ -62,7 +62,6 @@ struct RelativePaths {
         findings.append(record.finding(.dataMissing, text))
         // So it is not reported as left behind, too.
         record.hasData = false
-        record.labels[Self.formerLabel] = use.origin.path
       }
       try retire(record, in: &transaction)
       // The client has sent its files under another name, because the directory's record still had this one.
@@ -144,6 +143,7 @@ struct RelativePaths {
     guard twins.isEmpty else { return try transaction.remove(record) }
     var record = record
     record.name = record.path
+    record.labels[Self.formerLabel] = record.origin?.path
     record.origin = nil
     try transaction.put(record)
   }
