@@ -11,7 +11,7 @@ package struct DataPlan: Sendable {
   let now: Timestamp
   /// Nodes whose data the command gives up.
   var abandoned: Set<NodeID> = []
-  /// False for scaling and rollbacks, with which nobody means to start afresh.
+  /// False for scaling and rollbacks, which must not replace a missing path with an empty one.
   package var remakesPaths = true
 
   /// They have to fit one answer, together with the services.

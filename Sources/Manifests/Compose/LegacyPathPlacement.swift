@@ -74,7 +74,8 @@ package struct LegacyPathPlacement {
     set.volumes.append(volume)
     for use in uses {
       var mount = Mount(kind: .volume, source: name, target: use.mount.target, readOnly: use.mount.readOnly)
-      (mount.noCopy, mount.subpath) = (true, isFile ? member : String(use.mount.source.dropFirst(root.count + 1)))
+      mount.noCopy = true
+      mount.subpath = isFile ? member : String(use.mount.source.dropFirst(root.count + 1))
       // This machine may lack the file that the volume was made from.
       if tree.items.isEmpty, let old = deployedForm(of: use)?.mount, old.source == name { mount.subpath = old.subpath }
       set.replace(use, with: [mount])

@@ -26,7 +26,13 @@ extension ClusterVolume {
     (message.driver, message.options, message.nodeID) = (driver, options.values, nodeID?.rawValue ?? "")
     (message.dataID, message.hasData_p, message.bindings) = (dataID, hasData, bindings)
     if let owner { message.owner = owner.wire }
-    if let transfer { message.transfer = .with { ($0.action, $0.dataID, $0.term) = (transfer.action, transfer.dataID, transfer.term) } }
+    if let transfer {
+      message.transfer = .with {
+        $0.action = transfer.action
+        $0.dataID = transfer.dataID
+        $0.term = transfer.term
+      }
+    }
     message.lastUsers = lastUsers.map { user in
       .with {
         $0.serviceName = user.service

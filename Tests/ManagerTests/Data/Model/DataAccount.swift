@@ -5,7 +5,7 @@ struct DataName: Hashable, CustomStringConvertible {
   enum Kind { case volume, anonymous, path, relative }
 
   let kind: Kind
-  /// Who shares it: a stack, a slot, a node, or everyone if it is empty.
+  /// The scope that shares the data: a stack, a slot or a node. Empty means the whole cluster.
   let scope: String
   let text: String
 
