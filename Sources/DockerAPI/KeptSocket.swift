@@ -28,6 +28,7 @@ package struct KeptSocket: Sendable {
     do {
       chmod(path, 0o666)
       try await Tool.detach("/bin/sh", ["-c", #"echo $$ >"$0"; exec sleep infinity"#, pidFile], input: listener.descriptor)
+      try await awaitHolder()
     } catch {
       close(listener.descriptor)
       throw error
@@ -41,6 +42,15 @@ package struct KeptSocket: Sendable {
       kill(pid, SIGKILL)
     }
     try? FileManager.default.removeItem(atPath: directory)
+  }
+
+  /// `Tool.detach` returns before the shell has written its pid. Until then the socket cannot be adopted or removed.
+  private func awaitHolder() async throws {
+    for _ in 0..<3000 {
+      if FileManager.default.contents(atPath: pidFile)?.last == UInt8(ascii: "\n") { return }
+      try await Task.sleep(for: .milliseconds(10))
+    }
+    throw WarrenError(.internalError, "the process that holds \(path) did not start; check that /bin/sh works")
   }
 
   /// The pid may be another process's by now, so the socket's address has to match.
