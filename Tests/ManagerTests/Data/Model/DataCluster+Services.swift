@@ -42,7 +42,13 @@ extension DataCluster {
 
   @discardableResult
   func rollBack(stack: String) throws -> [Finding] {
-    let deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
+    var deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
+    // A rollback does not undo `--use-local`: the earlier deploy's relative paths mean today's data.
+    let scope = judge.scope(ofRelativePathsIn: DataFile(stack: stack), isRenewed: false)
+    for index in deploy.services.indices {
+      let env = deploy.services[index].spec.task.container.env.map { $0.replacing(#/=\w+/\d+ /#, with: "=\(scope) ") }
+      deploy.services[index].spec.task.container.env = env
+    }
     return try change(deploy.services.map(\.spec.name)) { try commit(deploy) }
   }
 
