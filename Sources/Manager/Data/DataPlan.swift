@@ -76,9 +76,11 @@ package struct DataPlan: Sendable {
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
-        // A reader must not let another service's writer start empty.
+        // Neither a reader nor a new writer may let another service's writer start empty.
         let users = record.lastUsers.compactMap { transaction.view.service(named: $0.service) }
-        if !data.isWritten, users.contains(where: { $0.spec.task.writtenPaths.contains(record.path) }) { continue }
+        let writers = users.filter { $0.spec.task.writtenPaths.contains(record.path) }
+        let isNew = transaction.base.volume(record.id)?.hasUser(data.service) != true
+        if writers.contains(where: { !data.isWritten || isNew && !ids.contains($0.id) }) { continue }
         // A task that stays still has the directory that it mounted.
         let isHeld = transaction.view.tasks(using: [record]).contains {
           $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running

@@ -87,7 +87,7 @@ struct PathPlacement {
       let view = transaction.view
       guard var record = view.volume(id), let node = record.nodeID, view.node(node) == nil else { continue }
       if let new = survey.successor(
-        of: record, in: view, where: { record.hasUser(spec.name) && spec.allows($0, in: view) })
+        of: record, in: transaction, where: { record.hasUser(spec.name) && spec.allows($0, in: view) })
       {
         findings.append(try transaction.relocate(record, to: new, now: plan.now))
       } else if !record.hasData, record.origin == nil {
@@ -147,18 +147,26 @@ struct PathPlacement {
     }) {
       let view = transaction.view
       let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
-      guard let node = own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else { continue }
+      guard let node = own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
+        findings += excludedFiles(in: path, of: spec, in: view)
+        continue
+      }
       let record = try transaction.claim(path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey)
       // A global service of that name has had one on each node.
       for var other in own.dropFirst() {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
       }
-      if own.isEmpty {
-        findings += doubts(about: record, of: claimant, in: transaction)
-      }
+      if own.count != 1 { findings += doubts(about: record, of: claimant, in: transaction) }
     }
     return findings
+  }
+
+  /// After a restore, the files on a node that the service may not use can be its own.
+  private func excludedFiles(in path: String, of spec: ServiceSpec, in view: StoreView) -> [Finding] {
+    guard view.cluster?.restoration != nil else { return [] }
+    let nodes = survey.nodes(where: path, is: .hasContent).filter { !spec.allows($0, in: view) }
+    return nodes.prefix(5).map { ClusterVolume(id: "", path: path, on: $0).leftBehind(by: spec.name) }
   }
 
   /// - Returns: nil leaves it to the scheduler.
@@ -237,11 +245,14 @@ struct PathPlacement {
   }
 
   /// Those with this very path first, then those of the same slot, and of them the one that was used last.
+  /// A global service has the path on every node, so its use does not count.
   private func recordedNodes(
     of path: String, for claimant: Claimant, in view: StoreView, where counts: (ClusterVolume) -> Bool
   ) -> [NodeID] {
     func rank(_ record: ClusterVolume) -> (Int, Int, Timestamp, NodeID) {
-      let users = record.lastUsers.filter { $0.stack == claimant.spec.stack ?? "" }
+      let users = record.lastUsers.filter {
+        $0.stack == claimant.spec.stack ?? "" && view.service(named: $0.service)?.spec.mode != .global
+      }
       let isOfSlot = users.contains { $0.slot == claimant.firstSlot || $0.slot == 0 && claimant.slot <= 1 }
       return (record.path == path ? 1 : 0, isOfSlot ? 1 : 0, record.usedAt ?? .epoch, record.nodeID ?? "")
     }
@@ -265,7 +276,8 @@ struct PathPlacement {
       node != record.nodeID && spec.allows(node, in: view) && !plan.abandoned.contains(node)
     }
     // The claims that this deploy has dropped are still in the base.
-    let excluded = PathRecords(transaction.base.volumes).overlapping(record.path).filter { other in
+    let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(record.path) }
+    let excluded = records.filter { other in
       other.hasData && other.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
         && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
     }

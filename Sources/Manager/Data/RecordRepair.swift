@@ -52,9 +52,18 @@ struct RecordRepair {
         findings += try noteNewerPaths(of: service, in: &transaction)
       }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+      if occasion != .deploy { try forgetDeletedVolumes(of: service, in: &transaction) }
       findings += volumesOfFormerNames(of: service, in: transaction.view)
     }
     return findings
+  }
+
+  /// An earlier anonymous volume that was deleted after the store's state would hold up a failover to its node.
+  private func forgetDeletedVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    for record in transaction.view.volumes where record.owner?.isOf(service) == true && record.transfer == nil {
+      guard record.owner?.isCurrent == false, survey.copy(of: record)?.deletedAt != nil else { continue }
+      try transaction.remove(record)
+    }
   }
 
   /// Warns of a global service's data on a machine that had another name when it wrote that.
@@ -193,10 +202,14 @@ struct RecordRepair {
 
 extension DataSurvey {
   /// The node that has the path of a record whose own node was removed: the same machine under another name.
-  func successor(of record: ClusterVolume, in view: StoreView, where isAllowed: (NodeID) -> Bool) -> NodeID? {
+  func successor(
+    of record: ClusterVolume, in transaction: StoreTransaction, where isAllowed: (NodeID) -> Bool
+  ) -> NodeID? {
+    let view = transaction.view
     guard let path = record.hostPath, let old = record.nodeID, view.node(old) == nil else { return nil }
     let taken = Set(PathRecords(view.volumes)[record.path].compactMap(\.nodeID))
-    let ofOld = Set(view.volumes.filter { $0.nodeID == old }.map(\.dataID))
+    // The transaction may have followed the machine with its other volumes already.
+    let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == old }.map(\.dataID))
     let noted = (copies { $0.dataID == record.dataID } + copies { ofOld.contains($0.dataID) }).map(\.node)
     let filled = nodes(where: path, is: .hasContent)
     let possible = filled.filter { !taken.contains($0) && isAllowed($0) }

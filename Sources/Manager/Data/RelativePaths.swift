@@ -69,7 +69,7 @@ struct RelativePaths {
       if let copy { return (copy, "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
-    if let node = plan.survey.successor(of: record, in: transaction.view, where: { _ in record.isPath }) {
+    if let node = plan.survey.successor(of: record, in: transaction, where: { _ in record.isPath }) {
       findings.append(try transaction.relocate(record, to: node, now: plan.now))
       record.nodeID = node
     }
@@ -198,7 +198,7 @@ struct RelativePaths {
   private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
     let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
     let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
-    let absolute = spec.task.writableBinds.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
+    let absolute = spec.task.container.mounts.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
     let records = PathRecords(view.volumes)
     let hasItsPaths = absolute.allSatisfy { path in
       let own = records.overlapping(path).filter { record in

@@ -17,7 +17,12 @@ extension ServicePlanner {
       return
     }
     let settled = Set(placed.filter(\.spec.pinsSlots).map(\.slot))
-    for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) { service.pins[task.slot] = task.nodeID }
+    for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
+      // It has no data there, and its successor could never start there.
+      let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
+      if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty { continue }
+      service.pins[task.slot] = task.nodeID
+    }
   }
 }
 

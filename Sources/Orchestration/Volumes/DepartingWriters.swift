@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Tasks that still write to data which their service has given up, because it is deleted or has other mounts now.
+/// Tasks that still write to data which their service has given up, because it is deleted or has other mounts or nodes.
 ///
 /// Another service's task waits for them. Nothing asked for both: it is how a renamed service meets its old self.
 struct DepartingWriters {
@@ -13,9 +13,16 @@ struct DepartingWriters {
 
   private var writes: [Write] = []
 
-  init(_ tasks: some Sequence<ClusterTask>, service: (ServiceID) -> ClusterService?) {
+  init(_ tasks: some Sequence<ClusterTask>, nodes: NodeDirectory, service: (ServiceID) -> ClusterService?) {
     for task in tasks where task.isPlaced && !task.status.state.isTerminal && !task.spec.container.mounts.isEmpty {
-      let wanted = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task.container.mounts } ?? []
+      var template = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task }
+      // A global service leaves the nodes that it may no longer use only at the end of its rollout.
+      if task.slot == 0, let placement = template?.placement, placement != task.spec.placement,
+        task.nodeID.flatMap({ nodes[$0] }).map(PlacementRules(placement).match) == false
+      {
+        template = nil
+      }
+      let wanted = template?.container.mounts ?? []
       writes += Self.writes(of: task) { mount in
         !wanted.contains { $0.kind == mount.kind && $0.source == mount.source && !$0.readOnly }
       }

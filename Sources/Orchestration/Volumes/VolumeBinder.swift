@@ -63,7 +63,7 @@ package struct VolumeBinder {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
     }
     makeTies = { VolumeTies(services: transaction.services, volumes: transaction.volumes) }
-    makeWriters = { DepartingWriters(transaction.tasks, service: transaction.service) }
+    makeWriters = { [nodes] in DepartingWriters(transaction.tasks, nodes: nodes, service: transaction.service) }
     service = transaction.service
     self.newID = newID
   }
@@ -71,7 +71,7 @@ package struct VolumeBinder {
   /// For a cluster without volumes.
   package init() {
     makeTies = { VolumeTies(services: [], volumes: []) }
-    makeWriters = { DepartingWriters([]) { _ in nil } }
+    makeWriters = { DepartingWriters([], nodes: NodeDirectory([])) { _ in nil } }
     service = { _ in nil }
     newID = { .random() }
   }

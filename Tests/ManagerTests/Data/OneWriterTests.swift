@@ -12,6 +12,14 @@ import WarrenProto
 
   init() throws { cluster = try DataCluster() }
 
+  @Test func aNewWriterWaitsForAGlobalServiceThatLeavesItsNode() throws {
+    let agent = DataService("agent", .path("/srv/www"), replicas: nil)
+    try cluster.up(DataFile(agent, stack: nil))
+    try cluster.deploy(DataFile(agent, stack: nil, machine: 2))
+    try cluster.up(DataFile(DataService("one", .path("/srv/www")), stack: nil, machine: 1))
+    #expect(cluster.nodes(of: "one") == ["n1"] && cluster.nodes(of: "agent") == ["n2"])
+  }
+
   @Test(arguments: [nil, 2]) func sharingIsWarnedOfBeforeTheSchedulerHasChosenTheNodes(replicas: Int?) throws {
     try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
     let other = DataService("agent", .path("/srv/db/wal"), replicas: replicas)

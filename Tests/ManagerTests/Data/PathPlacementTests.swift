@@ -10,6 +10,23 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
+  @Test func aNewWriterJoinsItsStacksServiceAndNotAGlobalOne() throws {
+    let db = DataService("db", .path("/srv/db"))
+    let agent = DataService("agent", .path("/srv/db"), replicas: nil)
+    try cluster.up(DataFile(db, agent), from: .on(2))
+    try cluster.up(DataFile(db, agent, DataService("web", .path("/srv/db"))))
+    #expect(cluster.nodes(of: "shop_web") == ["n2"])
+  }
+
+  @Test func aFirstPathDoesNotPinAServiceWhereItsConstraintsExcludeIt() throws {
+    try cluster.cutOff(2)
+    try cluster.up(DataFile(DataService("db")))
+    try cluster.up(DataFile(DataService("db", .path("/srv/db")), machine: 2))
+    try cluster.reconnect(2)
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
+  }
+
   @Test func aConstraintThatExcludesTheDataOfADeletedStackIsWarnedOf() throws {
     let db = DataService("db", .path("/srv/db"))
     try cluster.up(DataFile(db), from: .on(1))

@@ -10,6 +10,25 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
+  @Test func aDeployFollowsAVolumeThatWasUndeleted() throws {
+    let file = DataFile(DataService("db", .volume("data")))
+    try cluster.up(file)
+    let data = cluster.data(of: "shop_db")
+    try cluster.down(withVolumes: true)
+    try cluster.undelete(try #require(cluster.trash.first))
+    try cluster.rejoin(1)
+    try cluster.up(file)
+    #expect(cluster.data(of: "shop_db") == data)
+  }
+
+  @Test func aBindVolumeFollowsItsMachineTogetherWithAnotherVolume() throws {
+    let file = DataFile(DataService("db", .bindVolume("device"), .volume("files")))
+    try cluster.up(file)
+    try cluster.rejoin(1)
+    try cluster.up(file)
+    #expect(cluster.nodes(of: "shop_db") == ["n1r1"])
+  }
+
   @Test func aDeployFollowsAPathThatAnotherServiceHasMountedUnderTheNewName() throws {
     let file = DataFile(DataService("db", .path("/srv/db")))
     try cluster.up(file, from: .on(1))

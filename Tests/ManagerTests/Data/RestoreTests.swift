@@ -10,6 +10,20 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
+  @Test func aVolumeThatWasDeletedSinceDoesNotHoldUpAFailover() throws {
+    try cluster.up(DataFile(DataService("db", .anonymous)))
+    try cluster.cutOff(1)
+    try cluster.settle()
+    try cluster.reconnect(1)
+    try cluster.settle()
+    cluster.backUp()
+    try cluster.delete(volume: try #require(cluster.records.first { $0.nodeID == "n1" }))
+    try cluster.restore()
+    try cluster.cutOff(2)
+    try cluster.settle()
+    #expect(cluster.nodes(of: "shop_db").contains("n1"))
+  }
+
   @Test func aGlobalServiceFindsItsVolumeOnEveryNode() throws {
     let file = DataFile(DataService("agent", .volume("state"), replicas: nil))
     cluster.backUp()
