@@ -102,6 +102,10 @@ class Cluster:
             return [] if self.lost else [f"{name} is being deleted"]
         if "global" in spec:
             tasks = [task for task in tasks if not self.lost or task.get("nodeId") != self.node_ids[self.lost]]
+        elif self.lost:
+            # A task on the lost node is given up only when its successor runs, and that may have no room.
+            followed = {task["slot"] for task in tasks if task.get("nodeId") != self.node_ids[self.lost]}
+            tasks = [t for t in tasks if t.get("nodeId") != self.node_ids[self.lost] or t["slot"] not in followed]
         wanted = len(WORKERS) - bool(self.lost) if "global" in spec else len(slots_of(spec))
         unrest = [] if len(tasks) == wanted else [f"{name} has {len(tasks)} tasks, not {wanted}"]
         for task in tasks:

@@ -72,6 +72,8 @@ extension DataJudge {
       for use in uses(of: old, upTo: new?.spec.mode.replicas)
       where use.isWritten && !kept.contains(where: use.name.overlaps) {
         if hasNewImage, use.target == DataService.imageVolume { continue }
+        // It was brought back, and its slot has not mounted it since.
+        if use.name.kind == .anonymous, account.entries[use.name]?.isConfirmed == false { continue }
         // A restored store cannot know what a silent node has.
         guard let place = place(of: use.name), account.entries[use.name]?.isSaid == false,
           place.machine.isConnected || !hasRestored,
@@ -111,7 +113,7 @@ extension DataJudge {
         // The new directory is there for all services that mount it.
         if isRemade { forget([entry.marker]) }
         // A constraint does not take a service from data that it has had, unless that was asked for.
-        let hasHad = users[name]?.contains(service.id) == true && !use.mayStayBehind
+        let hasHad = name == use.name && users[name]?.contains(service.id) == true && !use.mayStayBehind
         let isExcluded =
           (!hasHad || hasCopy(of: place, for: service, change))
           && !service.spec.allows(node: change.after.node(place.machine.id))
@@ -121,7 +123,11 @@ extension DataJudge {
         let isGuessed =
           entry.isUnknownToStore && (place.copy == nil && name.kind != .relative || !place.isInReach)
           && findings.contains { $0.severity == .warning && Self.words(of: $0).contains(place.machine.id.rawValue) }
-        if isLeft || isGuessed { account.entries[name] = nil }
+        // A constraint has chosen another node's directory for that of a machine which the cluster has lost.
+        let isSubstituted =
+          place.directory == DataMount.device && !service.spec.task.placement.constraints.isEmpty
+          && findings.contains { $0.kind == .dataFound && $0.object.name == name.text }
+        if isLeft || isGuessed || isSubstituted { account.entries[name] = nil }
         if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
       }
     }
@@ -133,8 +139,8 @@ extension DataJudge {
       let markers = machine.disk.markers(in: place.directory)
       // A release forgets the record, so what it has left counts as a copy, too.
       let isUnrecorded = !account.entries.values.contains { markers.contains($0.marker) }
-      return service.spec.allows(node: change.after.node(machine.id)) && !markers.isEmpty
-        && (hasRestored || isUnrecorded)
+      return service.spec.allows(node: change.after.node(machine.id))
+        && machine.disk.state(of: place.directory) == .hasContent && (hasRestored || isUnrecorded)
     }
   }
 
@@ -142,7 +148,8 @@ extension DataJudge {
   private func isUsed(_ place: Place, as name: DataName, by kept: [DataName]) -> Bool {
     place.directory == DataMount.device
       || kept.contains { other in
-        name.isPath && other.kind == name.kind && other.text.overlaps(path: name.text)
+        let isSame = self.place(of: other).map { $0.machine === place.machine && $0.directory == place.directory }
+        return isSame == true || name.isPath && other.kind == name.kind && other.text.overlaps(path: name.text)
       }
   }
 

@@ -108,9 +108,18 @@ final class DataJudge {
   ) throws {
     let text = "\(task.displayName) starts without #\(entry.marker), the data of \(use.name)"
     // It stays behind if its node is lost, or if other data or a constraint takes the task elsewhere.
-    let hasReason = entry.wasOutOfReach || !isOnlyData || !task.spec.placement.constraints.isEmpty
+    // So does a volume of its slot that the operator has brought back on another node.
+    let isTaken = !isOnlyData || !task.spec.placement.constraints.isEmpty || hasReturnedVolume(of: use, on: task.nodeID)
+    let hasReason = entry.wasOutOfReach || isTaken
     guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
     if task.volumeNote.isEmpty { throw DataViolation(.said, "\(text), and has no note of that") }
+  }
+
+  private func hasReturnedVolume(of use: DataUse, on node: NodeID?) -> Bool {
+    account.entries.contains { name, entry in
+      name.kind == .anonymous && name.scope == use.name.scope && !entry.isConfirmed
+        && place(of: entry.marker)?.machine.id == node
+    }
   }
 
   /// A path that is mounted for the first time is in the same tree as one above or below it.

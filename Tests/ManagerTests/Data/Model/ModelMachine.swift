@@ -51,6 +51,7 @@ final class ModelMachine {
     let tasks = assigned.sorted { $0.id < $1.id }
     if isConnected { follow(tasks) }
     for index in containers.indices { containers[index].ticksToStop? -= 1 }
+    let stopping = containers.filter { $0.ticksToStop != nil }.map(\.task.id)
     containers.removeAll { container in container.ticksToStop.map { $0 <= 0 || !container.isRunning } ?? false }
     for index in containers.indices where !containers[index].isRunning {
       var container = containers[index]
@@ -64,7 +65,7 @@ final class ModelMachine {
       }
       containers[index] = container
     }
-    return tasks.compactMap { report(on: $0, now: now) }
+    return tasks.compactMap { report(on: $0, hasStopped: stopping.contains($0.id), now: now) }
   }
 
   private func follow(_ tasks: [ClusterTask]) {
@@ -82,7 +83,8 @@ final class ModelMachine {
     }
   }
 
-  private func report(on task: ClusterTask, now: Timestamp) -> StatusReport? {
+  /// - Parameter hasStopped: it was told to. A restored store may still want it.
+  private func report(on task: ClusterTask, hasStopped: Bool, now: Timestamp) -> StatusReport? {
     var status = task.status
     if let container = containers.first(where: { $0.task.id == task.id }) {
       if container.ticksToStop != nil { return nil }
@@ -93,7 +95,7 @@ final class ModelMachine {
         status.hasMountedVolumes = true
         status.anonymousVolumes = Self.bindings(of: task).filter(\.isAnonymous).map(\.target)
       }
-    } else if task.desiredState != .running {
+    } else if task.desiredState != .running || hasStopped {
       status.state = .shutdown
     }
     if status == task.status { return nil }
