@@ -116,8 +116,5 @@ package struct PathGuard: Sendable {
 
 extension VolumeBinding {
   /// The user's directory or file on the node: the path, or the device of a volume with `o=bind`.
-  package var hostPath: String? {
-    if !path.isEmpty { return path.normalisedPath }
-    return options.mountOptions.contains { $0 == "bind" || $0 == "rbind" } ? options.device.normalisedPath : nil
-  }
+  package var hostPath: String? { path.isEmpty ? options.boundPath : path.normalisedPath }
 }

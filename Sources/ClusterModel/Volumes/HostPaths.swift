@@ -32,7 +32,7 @@ extension ClusterVolume {
   package var isPath: Bool { !path.isEmpty }
 
   /// The directory on its node that is not Warren's: its path, or the device of a volume with `o=bind`.
-  package var hostPath: String? { isPath ? path : options.type == "none" ? options.device.normalisedPath : nil }
+  package var hostPath: String? { isPath ? path : options.boundPath }
 
   /// A new record of an absolute path.
   package init(id: VolumeID, path: String, on node: NodeID) {

@@ -14,6 +14,10 @@ package struct VolumeOptions: Hashable, Sendable {
   /// Whether every node reaches the same data.
   package var isShared: Bool { ["nfs", "nfs4", "cifs", "smb3"].contains(type) }
 
+  /// The directory on the node that `o=bind` mounts. The kernel ignores the type then.
+  package var boundPath: String? { isBind ? device.normalisedPath : nil }
+  private var isBind: Bool { mountOptions.contains { $0 == "bind" || $0 == "rbind" } }
+
   /// - Throws: `invalidArgument`, which repeats no value.
   func validate(of name: String) throws(WarrenError) {
     if isEmpty { return }
@@ -26,7 +30,6 @@ package struct VolumeOptions: Hashable, Sendable {
       throw .invalid(what, "a value has a NUL byte or more than 2048 bytes", example)
     }
     if type.isEmpty || device.isEmpty { throw .invalid(what, "they need both a type and a device", example) }
-    let isBind = mountOptions.contains { $0 == "bind" || $0 == "rbind" }
     if type == "none" || isBind, !isBind || !device.isCleanAbsolutePath {
       throw .invalid(what, "a bind mount needs o=bind and an absolute path", "use --opt type=none --opt o=bind --opt device=/srv/data")
     }

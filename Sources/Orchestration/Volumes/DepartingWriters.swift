@@ -51,8 +51,7 @@ struct DepartingWriters {
     task.spec.container.mounts.filter { !$0.readOnly && isIncluded($0) }.compactMap { mount in
       if let path = mount.dataPath { return Write(task: task, volume: nil, path: path) }
       guard let binding = task.volumes.first(where: { $0.target == mount.target }) else { return nil }
-      let device = binding.options.type == "none" ? binding.options.device.normalisedPath : nil
-      return Write(task: task, volume: binding.volumeID, path: device)
+      return Write(task: task, volume: binding.volumeID, path: binding.options.boundPath)
     }
   }
 }
