@@ -108,9 +108,14 @@ struct DataReport {
   private func state(of data: MountedData) -> Finding {
     let record = data.record
     let start = "\(data.mountText) is \(record.placeText)"
+    let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     if !record.options.isEmpty {
       if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {
         return record.finding(.dataMissing, "\(start), \(problem); its task waits")
+      }
+      if isExcluded {
+        let advice = "to run it elsewhere, copy the files there, and run: warren volume release \(record.name)"
+        return record.finding(.dataMissing, "\(start), which its constraints exclude; its task waits; \(advice)")
       }
       return record.finding(.dataKept, "\(start), a mount of type \(record.options.type)")
     }
@@ -123,7 +128,6 @@ struct DataReport {
       return record.finding(
         stray.copy.deletedAt == nil ? .dataLeftBehind : .dataNew, "volume \(record.name) starts empty, but \(advice)")
     }
-    let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     guard let problem = problem(with: record) ?? (isExcluded ? "which its constraints exclude" : nil) else {
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")

@@ -10,6 +10,12 @@ import Testing
 
   init() throws { cluster = try DataCluster() }
 
+  @Test func aConstraintThatExcludesABindVolumeIsWarnedOf() throws {
+    let db = DataService("db", .bindVolume("device"))
+    try cluster.up(DataFile(db), from: .on(1))
+    #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
+  }
+
   @Test func aNewWriterJoinsItsStacksServiceAndNotAGlobalOne() throws {
     let db = DataService("db", .path("/srv/db"))
     let agent = DataService("agent", .path("/srv/db"), replicas: nil)

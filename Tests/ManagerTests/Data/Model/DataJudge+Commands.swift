@@ -126,7 +126,7 @@ extension DataJudge {
         // A constraint has chosen another node's directory for that of a machine which the cluster has lost.
         let isSubstituted =
           place.directory == DataMount.device && !service.spec.task.placement.constraints.isEmpty
-          && findings.contains { $0.kind == .dataFound && $0.object.name == name.text }
+          && findings.contains { $0.kind == .dataFound && $0.object.name == name.text && $0.node != place.machine.id }
         if isLeft || isGuessed || isSubstituted { account.entries[name] = nil }
         if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
       }
