@@ -31,6 +31,14 @@ shop_has_deploys() { holds "type == \"array\" and length == $1" new_cli h1 stack
 # has_no_trial NOUN CLI HOST
 has_no_trial() { holds 'all(.spec.name // .name | startswith("trial") | not)' "$2" "$3" "$1" list; }
 
+# delete_left_data HOST: an old worker has no trash, so a new manager leaves deleted data there as an unknown volume.
+delete_left_data() {
+  local id
+  for id in $(new_cli "$1" volume list -o json | jq -r '.[] | select(.name == "trial_data" and .unknown) | .id'); do
+    new_cli "$1" volume delete --now "$id" || return 1
+  done
+}
+
 # manages_stack CLI HOST: a stack is deployed, its volume is moved to a worker, and it is pruned and deleted.
 manages_stack() {
   local file=$MACHINE/trial.yaml target noun
@@ -50,7 +58,8 @@ END
     sed -i /extra:/d "$file" &&
     "$@" stack deploy -c "$file" trial --prune --timeout 2m &&
     holds 'map(.spec.name) == ["trial_db"]' "$@" stack services trial &&
-    "$@" stack delete trial --volumes --timeout 2m || return 1
+    "$@" stack delete trial --volumes --timeout 2m &&
+    delete_left_data "$2" || return 1
   for noun in stack service network volume secret; do has_no_trial "$noun" "$@" || return 1; done
 }
 
