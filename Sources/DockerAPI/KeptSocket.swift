@@ -45,6 +45,7 @@ package struct KeptSocket: Sendable {
   }
 
   /// `Tool.detach` returns before the shell has written its pid. Until then the socket cannot be adopted or removed.
+  /// The shell is not a child of this process and has no pipe to it, so the file is polled, for about 30 s.
   private func awaitHolder() async throws {
     for _ in 0..<3000 {
       if FileManager.default.contents(atPath: pidFile)?.last == UInt8(ascii: "\n") { return }
