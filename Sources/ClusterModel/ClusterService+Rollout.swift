@@ -85,6 +85,7 @@ extension ClusterService {
     rollout?.state = .running
     rollout?.message = ""
     rollout?.failures = 0
+    rollout?.isPausedByFailure = false
   }
 
   /// Goes on with a rollout that is staged: to the next share of a canary, or, blue-green, from the old tasks to the new ones.

@@ -56,6 +56,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfter: [String] = []
   /// Those of them that have to end well first, also before each update of this one.
   package var startsAfterCompletion: [String] = []
+  /// Those of `startsAfter` that only have to run, healthy or not.
+  package var startsAfterStart: [String] = []
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {
@@ -94,6 +96,7 @@ package struct TaskSpec: Hashable, Sendable {
   package var liveness: HealthCheck?
   /// The image's own check, which counts as both when there is neither, does not.
   package var ignoresImageHealth = false
+  package var imageCheckTimings: HealthTimings?
   /// Each slot stays on the node where it first ran.
   package var pin = false
   /// The service's name resolves to its ready tasks, not to its virtual IP.
@@ -103,6 +106,9 @@ package struct TaskSpec: Hashable, Sendable {
   package var unknown = UnknownFields()
 
   package init(container: ContainerSpec) { self.container = container }
+
+  /// Whether it has the life cycle of Compose rather than Swarm's. Only such a service keeps its containers' files.
+  package var followsCompose: Bool { container.options.keepsFiles }
 }
 
 package struct PublishedPort: Hashable, Sendable {

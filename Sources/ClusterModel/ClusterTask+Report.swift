@@ -39,6 +39,12 @@ extension TaskStatus {
     if !isDigest { status.imageDigest = "" }
     status.anonymousVolumes = anonymousVolumes.prefix(ContainerSpec.mostAnonymousVolumes).filter { $0.utf8.count <= Self.longestText }
     status.exposedPorts = exposedPorts.prefix(ExposedPort.mostOfImage).filter { ExposedPort($0) != nil }
+    status.nextImage?.failure = nextImage?.failure.clipped(toBytes: Self.longestText) ?? ""
+    if let request = nextImage?.request, (request.reference + request.digest).utf8.count > Self.longestText {
+      status.nextImage = nil
+    }
+    status.postStartFailure = postStartFailure.clipped(toBytes: Self.longestText)
+    status.warnings = warnings.prefix(Self.mostWarnings).map { $0.clipped(toBytes: Self.longestName) }
     status.unknown.bound()
     status.lastExit?.unknown.bound()
     status.health?.unknown.bound()

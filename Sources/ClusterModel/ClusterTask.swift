@@ -53,6 +53,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var expandedHostname = ""
   /// In assignments only: a proxy may have found it through the Docker API, so it serves on for a moment before it stops.
   package var lingers = false
+  /// The image of its successor. A rollout lets the task run until its node has that.
+  package var nextImage: ImageRequest?
   package var unknown = UnknownFields()
 
   package init(id: TaskID, serviceID: ServiceID, serviceName: String, slot: Int, revision: UInt64, spec: TaskSpec) {
@@ -69,7 +71,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
 
   /// The image's own check, where it counts: as both, when the service has neither.
   package var imageCheck: HealthCheck? {
-    spec.readiness == nil && spec.liveness == nil && !spec.ignoresImageHealth ? status.imageCheck : nil
+    guard spec.readiness == nil, spec.liveness == nil, !spec.ignoresImageHealth else { return nil }
+    return status.imageCheck.map { spec.imageCheckTimings?.applied(to: $0) ?? $0 }
   }
 
   /// Whether its container was started before it had an address in the cluster network.
@@ -123,6 +126,8 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
 package struct ExitStatus: Hashable, Sendable {
   /// The reason of a container that its machine took down, for which it is not to blame.
   package static let lostWithItsMachine = "lost when its machine went down"
+  /// How the reason of an attempt begins whose process never ran.
+  package static let couldNotStart = "could not start: "
 
   package static let mostLastLines = 10
   package static let longestLastLine = 240
@@ -145,6 +150,8 @@ package struct ExitStatus: Hashable, Sendable {
 
 /// A worker's report on a task.
 package struct TaskStatus: Hashable, Sendable {
+  package static let mostWarnings = 8
+
   /// How often the worker has restarted the task's container.
   package var attempt = 0
   package var state = TaskState.pending
@@ -172,6 +179,13 @@ package struct TaskStatus: Hashable, Sendable {
   package var anonymousVolumes: [String] = []
   /// Of its image: `80/tcp`.
   package var exposedPorts: [String] = []
+  /// The answer to the task's `nextImage`.
+  package var nextImage: ImageFetch?
+  /// Its `postStart` hooks have succeeded.
+  package var isPostStartDone = false
+  package var postStartFailure = ""
+  /// What went wrong without stopping the container: at most `mostWarnings`, the oldest first.
+  package var warnings: [String] = []
   package var unknown = UnknownFields()
 
   package init(state: TaskState = .pending, attempt: Int = 0, message: String = "", since: Timestamp = .epoch) {

@@ -38,12 +38,24 @@ package struct ContainerOptions: Hashable, Sendable {
   package var dockerAPIPaths: [String] = []
   /// `80/tcp`, besides the image's. They only tell that API's clients where it listens.
   package var exposedPorts: [String] = []
+  /// The container's own files last until its task is replaced. Otherwise each attempt starts from the image.
+  package var keepsFiles = false
+  /// Variables of the image that are removed.
+  package var unsetEnv: [String] = []
+  /// The CPU weight, relative to 1024. With 0 it follows from the reservation.
+  package var cpuShares = 0
+  /// Memory and swap together; 0 means no swap, and -1 unlimited swap.
+  package var memorySwapBytes: Int64 = 0
+  package var oomScoreAdjust = 0
+  package var postStart: [LifecycleHook] = []
+  package var preStop: [LifecycleHook] = []
   package var unknown = UnknownFields()
 
   package init() {}
 
   var lists: [[String]] {
     [sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths, exposedPorts]
+      + [unsetEnv] + (postStart + preStop).map(\.texts)
   }
 
   /// containerd gives a container with a log driver no open input but through a terminal.

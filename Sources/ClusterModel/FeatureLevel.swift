@@ -15,8 +15,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let stacks = FeatureLevel(rawValue: 4)
   package static let operations = FeatureLevel(rawValue: 5)
   package static let dataRecords = FeatureLevel(rawValue: 6)
+  package static let compose = FeatureLevel(rawValue: 7)
   /// The level of this version.
-  package static let current = dataRecords
+  package static let current = compose
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -29,6 +30,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .stacks: "stacks and their options"
     case .operations: "stack history and stored operations"
     case .dataRecords: "records of paths and the trash"
+    case .compose: "hooks, fixed addresses and other Compose settings"
     default: "the features of level \(rawValue)"
     }
   }
@@ -48,6 +50,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 extension TaskSpec {
   /// The level that a node needs to store or to run this.
   package var requiredFeatureLevel: FeatureLevel {
+    // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
+    let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
+    if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }
     if container.mounts.contains(where: { !$0.recursive.isEmpty }) { return .dataRecords }
     if container.options != ContainerOptions() || isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty
       || ports.contains(where: \.isAssigned) || container.hostname.contains("{")

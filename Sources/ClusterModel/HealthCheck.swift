@@ -23,6 +23,8 @@ package struct HealthCheck: Hashable, Sendable {
   package var startPeriod: Duration = .zero
   /// In place of `interval` until the first success. Failures before that count once in an `interval`, so it may be short.
   package var startInterval: Duration = .seconds(1)
+  /// As a liveness check, it restarts only a container that has passed it: a first start may be importing data.
+  package var waitsForFirstSuccess = false
   package var unknown = UnknownFields()
 
   package init(_ probe: Probe) { self.probe = probe }

@@ -21,6 +21,8 @@ package struct Rollout: Hashable, Sendable {
   package var endedAt: Timestamp?
   /// Why it is paused, or why it is a rollback; for people.
   package var message = ""
+  /// A failure paused it, not a person. The next deploy of its stack resumes it.
+  package var isPausedByFailure = false
   /// How many new tasks have failed, since it was last resumed.
   package var failures = 0
   /// Those that were counted, since it began.

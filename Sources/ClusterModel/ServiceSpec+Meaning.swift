@@ -39,13 +39,16 @@ extension TaskSpec {
     let sets: [WritableKeyPath<ContainerSpec, [String]>] = [
       \.capAdd, \.capDrop, \.devices, \.options.sysctls, \.options.extraHosts, \.options.groups, \.options.securityOptions,
       \.options.deviceCgroupRules, \.options.dnsOptions, \.options.dockerAPIPaths, \.options.exposedPorts,
+      \.options.unsetEnv,
     ]
     for list in sets { container[keyPath: list] = Set(container[keyPath: list]).sorted() }
     task.container = container
     for index in ports.indices where ports[index].hostIP == "0.0.0.0" { task.ports[index].hostIP = "" }
     task.ports.sort { ($0.hostPort, $0.transport.rawValue, $0.hostIP) < ($1.hostPort, $1.transport.rawValue, $1.hostIP) }
     task.placement.constraints = Set(placement.constraints).sorted()
-    task.networks = memberships.map { NetworkAttachment(name: $0.name, aliases: Set($0.aliases).sorted()) }.sorted { $0.name < $1.name }
+    task.networks = memberships.sorted { $0.name < $1.name }.map {
+      NetworkAttachment(name: $0.name, aliases: Set($0.aliases).sorted(), address: $0.address)
+    }
     task.networkAliases = []
     return task
   }

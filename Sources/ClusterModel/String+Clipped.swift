@@ -10,3 +10,8 @@ extension String {
     return text + "…"
   }
 }
+
+extension String {
+  /// For a message of another program that becomes part of a longer one.
+  package var withoutFullStop: String { hasSuffix(".") ? String(dropLast()) : self }
+}

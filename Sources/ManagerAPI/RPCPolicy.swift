@@ -52,6 +52,7 @@ struct RPCPolicy: Sendable {
     "DeleteService": RPCPolicy(.admins, .runsInline),
     "ChangeRollout": RPCPolicy(.admins, .forwardedForData),
     "ApplyServices": RPCPolicy(.admins, .forwardedForData),
+    "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader),
     "GetService": RPCPolicy(.adminsAndManagers),
     "ListServices": RPCPolicy(.adminsAndManagers),
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),

@@ -26,10 +26,13 @@ package struct NetworkAttachment: Hashable, Sendable, Codable {
   package var name: String
   /// Further names of the service in this network.
   package var aliases: [String]
+  /// A fixed address of the service's one task in this network.
+  package var address: IPv4Address?
 
-  package init(name: String, aliases: [String] = []) {
+  package init(name: String, aliases: [String] = [], address: IPv4Address? = nil) {
     self.name = name
     self.aliases = aliases
+    self.address = address
   }
 }
 
@@ -38,7 +41,7 @@ extension TaskSpec {
   package var memberships: [NetworkAttachment] {
     if network == .none { return [] }
     return (networks.isEmpty ? [NetworkAttachment(name: ClusterNetwork.default.name)] : networks).map {
-      NetworkAttachment(name: $0.name.lowercased(), aliases: $0.aliases + networkAliases)
+      NetworkAttachment(name: $0.name.lowercased(), aliases: $0.aliases + networkAliases, address: $0.address)
     }
   }
 

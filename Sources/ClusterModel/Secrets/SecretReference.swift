@@ -14,6 +14,8 @@ package struct SecretReference: Hashable, Sendable {
   package var uid: UInt32 = 0
   package var gid: UInt32 = 0
   package var mode: UInt32
+  /// The file belongs to the container's user, not to `uid`. Only the node can resolve a user's name.
+  package var isOwnedByUser = false
   /// Set by the manager. A template that has its versions pinned can be rolled back with its values.
   package var secretID = SecretID("")
   /// 0 until it is pinned.

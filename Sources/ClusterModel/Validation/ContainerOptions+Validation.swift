@@ -23,8 +23,28 @@ extension ContainerOptions {
     try require(deviceCgroupRules, "device cgroup rule", "use for example 'c 189:* rmw'") { DeviceCgroupRule($0) != nil }
     try require(dockerAPIPaths, "Docker API path", "use an absolute path") { $0.isCleanAbsolutePath && $0.normalisedPath != "/" }
     try require(exposedPorts, "exposed port", "use for example 80/tcp") { ExposedPort($0) != nil }
+    try require(unsetEnv, "variable to unset", "use its name") { !$0.isEmpty && !$0.contains("=") && !$0.hasNUL }
+    for hook in postStart + preStop { try hook.validate() }
+    if cpuShares != 0, !(2...262_144).contains(cpuShares) {
+      throw .invalid("CPU shares \(cpuShares) is not valid", "it is out of range", "use 2 to 262144")
+    }
+    if !(-1000...1000).contains(oomScoreAdjust) {
+      throw .invalid("OOM score adjustment \(oomScoreAdjust) is not valid", "it is out of range", "use -1000 to 1000")
+    }
+    if memorySwapBytes < -1 { throw .invalid("the swap limit is not valid", "it is negative", "use -1 for no limit") }
     if shmBytes < 0 || logMaxBytes != 0 && logMaxBytes < 1024 || !(0...1000).contains(logMaxFiles) {
       throw .invalid("a size is not valid", "it is out of range", "use 1KiB or more for a log, and at most 1000 log files")
+    }
+  }
+}
+
+extension LifecycleHook {
+  fileprivate func validate() throws(WarrenError) {
+    let what = "a post_start or pre_stop hook is not valid"
+    if command.first?.isEmpty != false { throw .invalid(what, "its command is empty", "name a program") }
+    if texts.contains(where: \.hasNUL) { throw .invalid(what, "it contains a NUL byte", "remove that") }
+    if !workingDirectory.isEmpty, !workingDirectory.hasPrefix("/") {
+      throw .invalid(what, "its working directory is relative", "use an absolute path")
     }
   }
 }

@@ -14,6 +14,7 @@ extension ServiceSpec {
     if task.container.image.isEmpty { throw .invalid("the image is missing", "a service needs one", "give it with --image NAME[:TAG]") }
     try checkingImage(task.container.image)
     try task.validate()
+    try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {
@@ -59,7 +60,8 @@ extension ServiceSpec {
   }
 
   private func validateSize() throws(WarrenError) {
-    let size = labels.reduce(startsAfter.reduce(0) { $0 + $1.utf8.count } + name.utf8.count + unknown.bytes.count + task.approximateBytes) {
+    let names = (startsAfter + startsAfterStart).reduce(name.utf8.count) { $0 + $1.utf8.count }
+    let size = labels.reduce(names + unknown.bytes.count + task.approximateBytes) {
       $0 + $1.key.utf8.count + $1.value.utf8.count
     }
     if size > Self.mostBytes {

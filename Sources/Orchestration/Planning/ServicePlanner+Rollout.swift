@@ -279,22 +279,12 @@ extension ClusterTask {
     }
   }
 
-  /// What its log said last, as far as its worker told.
-  fileprivate var lastLines: [String] {
-    if let health = status.health, status.state == .running { return health.lastLines }
-    return status.lastExit?.lastLines ?? []
-  }
-
-  /// By the managers' clock.
-  fileprivate var ranFrom: Timestamp { runningSince ?? meta.updatedAt }
-
   /// Why, for people.
   fileprivate var failureText: String {
     if let health = status.health, status.state == .running, !health.isReady {
       return health.output.isEmpty ? "not ready in time" : "not ready in time: \(health.output)"
     }
-    // Others' messages may be whole sentences; this one goes on.
-    if !status.message.isEmpty { return status.message.hasSuffix(".") ? String(status.message.dropLast()) : status.message }
+    if !status.message.isEmpty { return status.message.withoutFullStop }
     return status.lastExit?.reason ?? "\(status.state)"
   }
 }

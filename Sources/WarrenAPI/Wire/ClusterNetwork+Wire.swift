@@ -20,9 +20,17 @@ extension ClusterNetwork {
 }
 
 extension NetworkAttachment {
-  init(wire: Warren_V1_NetworkAttachment) { self.init(name: wire.name, aliases: wire.aliases) }
+  init(wire: Warren_V1_NetworkAttachment) {
+    self.init(name: wire.name, aliases: wire.aliases, address: IPv4Address(wire.address))
+  }
 
-  var wire: Warren_V1_NetworkAttachment { .with { ($0.name, $0.aliases) = (name, aliases) } }
+  var wire: Warren_V1_NetworkAttachment {
+    .with {
+      $0.name = name
+      $0.aliases = aliases
+      $0.address = address?.description ?? ""
+    }
+  }
 }
 
 extension Underlay {

@@ -72,6 +72,7 @@ extension SecretReference {
   init(wire: Warren_V1_SecretReference) {
     self.init(name: wire.name, target: wire.target, mode: wire.mode)
     (uid, gid) = (wire.uid, wire.gid)
+    isOwnedByUser = wire.ownedByUser
     (secretID, version) = (SecretID(wire.secretID), wire.version)
     unknown = UnknownFields(of: wire)
   }
@@ -80,6 +81,7 @@ extension SecretReference {
     var message = Warren_V1_SecretReference()
     (message.name, message.target) = (name, target)
     (message.uid, message.gid, message.mode) = (uid, gid, mode)
+    message.ownedByUser = isOwnedByUser
     (message.secretID, message.version) = (secretID.rawValue, version)
     message.restore(unknown)
     return message

@@ -23,6 +23,7 @@ extension ClusterTask {
     (expandedHostname, lingers) = (wire.hostname, wire.lingers)
     paths = wire.paths.map(VolumeBinding.init(wire:))
     awaitsVerification = wire.awaitsVerification
+    if wire.hasNextImage { nextImage = ImageRequest(wire: wire.nextImage) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -51,6 +52,7 @@ extension ClusterTask {
     (message.hostname, message.lingers) = (expandedHostname, lingers)
     message.paths = paths.map(\.wire)
     message.awaitsVerification = awaitsVerification
+    if let nextImage { message.nextImage = nextImage.wire }
     message.restore(unknown)
     return message
   }

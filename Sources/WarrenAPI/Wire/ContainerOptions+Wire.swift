@@ -10,6 +10,13 @@ extension ContainerOptions {
     (securityOptions, deviceCgroupRules) = (wire.securityOptions, wire.deviceCgroupRules)
     (pullPolicy, logMaxBytes, logMaxFiles) = (PullPolicy(rawValue: wire.pullPolicy) ?? .always, wire.logMaxBytes, Int(wire.logMaxFiles))
     (dockerAPIPaths, exposedPorts) = (wire.dockerApiPaths, wire.exposedPorts)
+    keepsFiles = wire.keepFiles
+    unsetEnv = wire.unsetEnv
+    cpuShares = Int(wire.cpuShares)
+    memorySwapBytes = wire.memorySwapBytes
+    oomScoreAdjust = Int(wire.oomScoreAdjust)
+    postStart = wire.postStart.map(LifecycleHook.init(wire:))
+    preStop = wire.preStop.map(LifecycleHook.init(wire:))
     unknown = UnknownFields(of: wire)
   }
 
@@ -21,7 +28,34 @@ extension ContainerOptions {
       ($0.securityOptions, $0.deviceCgroupRules) = (securityOptions, deviceCgroupRules)
       ($0.pullPolicy, $0.logMaxBytes, $0.logMaxFiles) = (pullPolicy == .always ? "" : pullPolicy.rawValue, logMaxBytes, UInt32(clamping: logMaxFiles))
       ($0.dockerApiPaths, $0.exposedPorts) = (dockerAPIPaths, exposedPorts)
+      $0.keepFiles = keepsFiles
+      $0.unsetEnv = unsetEnv
+      $0.cpuShares = UInt32(clamping: cpuShares)
+      $0.memorySwapBytes = memorySwapBytes
+      $0.oomScoreAdjust = Int32(clamping: oomScoreAdjust)
+      $0.postStart = postStart.map(\.wire)
+      $0.preStop = preStop.map(\.wire)
       $0.restore(unknown)
+    }
+  }
+}
+
+extension LifecycleHook {
+  init(wire: Warren_V1_LifecycleHook) {
+    self.init(command: wire.command)
+    user = wire.user
+    workingDirectory = wire.workingDirectory
+    env = wire.env
+    isPrivileged = wire.privileged
+  }
+
+  var wire: Warren_V1_LifecycleHook {
+    .with {
+      $0.command = command
+      $0.user = user
+      $0.workingDirectory = workingDirectory
+      $0.env = env
+      $0.privileged = isPrivileged
     }
   }
 }

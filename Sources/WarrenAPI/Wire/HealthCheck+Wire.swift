@@ -19,6 +19,7 @@ extension HealthCheck {
     if wire.retries != 0 { retries = Int(wire.retries) }
     if wire.hasStartPeriod { startPeriod = Duration(wire: wire.startPeriod) }
     if wire.hasStartInterval { startInterval = Duration(wire: wire.startInterval) }
+    waitsForFirstSuccess = wire.waitForFirstSuccess
     unknown = UnknownFields(of: wire)
   }
 
@@ -42,7 +43,29 @@ extension HealthCheck {
     message.retries = UInt32(clamping: retries)
     message.startPeriod = startPeriod.wire
     message.startInterval = startInterval.wire
+    message.waitForFirstSuccess = waitsForFirstSuccess
     message.restore(unknown)
     return message
+  }
+}
+
+extension HealthTimings {
+  init(wire: Warren_V1_HealthTimings) {
+    self.init()
+    if wire.hasInterval { interval = Duration(wire: wire.interval) }
+    if wire.hasTimeout { timeout = Duration(wire: wire.timeout) }
+    if wire.retries != 0 { retries = Int(wire.retries) }
+    if wire.hasStartPeriod { startPeriod = Duration(wire: wire.startPeriod) }
+    if wire.hasStartInterval { startInterval = Duration(wire: wire.startInterval) }
+  }
+
+  var wire: Warren_V1_HealthTimings {
+    .with {
+      if let interval { $0.interval = interval.wire }
+      if let timeout { $0.timeout = timeout.wire }
+      if let retries { $0.retries = UInt32(clamping: retries) }
+      if let startPeriod { $0.startPeriod = startPeriod.wire }
+      if let startInterval { $0.startInterval = startInterval.wire }
+    }
   }
 }

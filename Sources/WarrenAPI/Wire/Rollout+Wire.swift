@@ -15,6 +15,7 @@ extension Rollout {
     strategy = try UpdatePolicy.Strategy(wire.strategy, keep: wire.keep, weights: wire.canaryWeights, of: "Rollout")
     promotions = Int(wire.promotions)
     if wire.hasPromotedAt { promotedAt = Timestamp(wire: wire.promotedAt) }
+    isPausedByFailure = wire.pausedByFailure
     unknown = UnknownFields(of: wire)
   }
 
@@ -34,6 +35,7 @@ extension Rollout {
     if let keep = strategy.keep { wire.keep = keep }
     wire.promotions = UInt32(clamping: promotions)
     if let promotedAt { wire.promotedAt = promotedAt.wire }
+    wire.pausedByFailure = isPausedByFailure
     wire.restore(unknown)
     return wire
   }

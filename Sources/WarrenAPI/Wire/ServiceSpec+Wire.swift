@@ -19,6 +19,7 @@ extension ServiceSpec {
     if wire.hasRollback { rollback = try UpdatePolicy(wire: wire.rollback) }
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
+    startsAfterStart = wire.startsAfterStart
     unknown = UnknownFields(of: wire)
   }
 
@@ -35,6 +36,7 @@ extension ServiceSpec {
     if rollback != UpdatePolicy() { message.rollback = rollback.wire }
     message.startsAfter = startsAfter
     message.startsAfterCompletion = startsAfterCompletion
+    message.startsAfterStart = startsAfterStart
     message.restore(unknown)
     return message
   }

@@ -18,6 +18,7 @@ extension TaskSpec {
     networkAliases = wire.networkAliases
     pin = wire.pin
     (isRoundRobin, networkOf) = (wire.dnsRoundRobin, wire.networkOf)
+    if wire.hasImageCheckTimings { imageCheckTimings = HealthTimings(wire: wire.imageCheckTimings) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -38,6 +39,7 @@ extension TaskSpec {
     message.networkAliases = networkAliases
     message.pin = pin
     (message.dnsRoundRobin, message.networkOf) = (isRoundRobin, networkOf)
+    if let imageCheckTimings { message.imageCheckTimings = imageCheckTimings.wire }
     message.restore(unknown)
     return message
   }

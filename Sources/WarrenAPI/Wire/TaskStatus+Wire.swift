@@ -16,6 +16,10 @@ extension TaskStatus {
     isStandby = wire.standby
     imageDigest = wire.imageDigest
     (hasMountedVolumes, anonymousVolumes, exposedPorts) = (wire.mountedVolumes, wire.anonymousVolumes, wire.exposedPorts)
+    if wire.hasNextImage { nextImage = ImageFetch(wire: wire.nextImage) }
+    isPostStartDone = wire.postStartDone
+    postStartFailure = wire.postStartFailure
+    warnings = wire.warnings
     unknown = UnknownFields(of: wire)
   }
 
@@ -35,6 +39,10 @@ extension TaskStatus {
     status.standby = isStandby
     status.imageDigest = imageDigest
     (status.mountedVolumes, status.anonymousVolumes, status.exposedPorts) = (hasMountedVolumes, anonymousVolumes, exposedPorts)
+    if let nextImage { status.nextImage = nextImage.wire }
+    status.postStartDone = isPostStartDone
+    status.postStartFailure = postStartFailure
+    status.warnings = warnings
     status.restore(unknown)
     return status
   }

@@ -144,6 +144,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "CheckDeploy" metadata.
+        package enum CheckDeploy: Sendable {
+            /// Request type for "CheckDeploy".
+            package typealias Input = Warren_V1_CheckDeployRequest
+            /// Response type for "CheckDeploy".
+            package typealias Output = Warren_V1_CheckDeployResponse
+            /// Descriptor for "CheckDeploy".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CheckDeploy",
+                type: .unary
+            )
+        }
         /// Namespace for "DeleteService" metadata.
         package enum DeleteService: Sendable {
             /// Request type for "DeleteService".
@@ -844,6 +857,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             UpdateService.descriptor,
             ChangeRollout.descriptor,
             ApplyServices.descriptor,
+            CheckDeploy.descriptor,
             DeleteService.descriptor,
             GetService.descriptor,
             ListServices.descriptor,
@@ -1072,6 +1086,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ApplyServicesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ApplyServicesResponse>
+
+        /// Handle the "CheckDeploy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether the services of a deploy run, and whether waiting can still help.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CheckDeployRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CheckDeployResponse` messages.
+        func checkDeploy(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CheckDeployRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckDeployResponse>
 
         /// Handle the "DeleteService" method.
         ///
@@ -2052,6 +2084,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ApplyServicesResponse>
 
+        /// Handle the "CheckDeploy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether the services of a deploy run, and whether waiting can still help.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckDeployRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_CheckDeployResponse` message.
+        func checkDeploy(
+            request: GRPCCore.ServerRequest<Warren_V1_CheckDeployRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckDeployResponse>
+
         /// Handle the "DeleteService" method.
         ///
         /// - Parameters:
@@ -3029,6 +3079,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ApplyServicesResponse
 
+        /// Handle the "CheckDeploy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether the services of a deploy run, and whether waiting can still help.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CheckDeployRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_CheckDeployResponse` to respond with.
+        func checkDeploy(
+            request: Warren_V1_CheckDeployRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_CheckDeployResponse
+
         /// Handle the "DeleteService" method.
         ///
         /// - Parameters:
@@ -3964,6 +4032,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CheckDeploy.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckDeployRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckDeployResponse>(),
+            handler: { request, context in
+                try await self.checkDeploy(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.DeleteService.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteServiceRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteServiceResponse>(),
@@ -4645,6 +4724,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ApplyServicesResponse> {
         let response = try await self.applyServices(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func checkDeploy(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CheckDeployRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckDeployResponse> {
+        let response = try await self.checkDeploy(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -5337,6 +5427,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ApplyServicesResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ApplyServicesResponse>(
             message: try await self.applyServices(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func checkDeploy(
+        request: GRPCCore.ServerRequest<Warren_V1_CheckDeployRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckDeployResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_CheckDeployResponse>(
+            message: try await self.checkDeploy(
                 request: request.message,
                 context: context
             ),
@@ -6272,6 +6375,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ApplyServicesResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ApplyServicesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CheckDeploy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether the services of a deploy run, and whether waiting can still help.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckDeployRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckDeployRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckDeployResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func checkDeploy<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckDeployRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckDeployRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckDeployResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckDeployResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "DeleteService" method.
@@ -7663,6 +7789,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ApplyServices.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CheckDeploy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether the services of a deploy run, and whether waiting can still help.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckDeployRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckDeployRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckDeployResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func checkDeploy<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckDeployRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckDeployRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckDeployResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckDeployResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CheckDeploy.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -9574,6 +9734,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "CheckDeploy" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Whether the services of a deploy run, and whether waiting can still help.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CheckDeployRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkDeploy<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CheckDeployRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckDeployResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.checkDeploy(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckDeployRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckDeployResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DeleteService" method.
     ///
     /// - Parameters:
@@ -11242,6 +11431,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.applyServices(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckDeploy" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Whether the services of a deploy run, and whether waiting can still help.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkDeploy<Result>(
+        _ message: Warren_V1_CheckDeployRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckDeployResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CheckDeployRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.checkDeploy(
             request: request,
             options: options,
             onResponse: handleResponse

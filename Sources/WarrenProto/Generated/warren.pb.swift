@@ -2122,6 +2122,12 @@ package nonisolated struct Warren_V1_Rollout: @unchecked Sendable {
   /// Clears the value of `promotedAt`. Subsequent reads from it will return its default value.
   package mutating func clearPromotedAt() {_uniqueStorage()._promotedAt = nil}
 
+  /// the next deploy of its stack resumes it
+  package var pausedByFailure: Bool {
+    get {_storage._pausedByFailure}
+    set {_uniqueStorage()._pausedByFailure = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2202,6 +2208,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package var startsAfterCompletion: [String] {
     get {_storage._startsAfterCompletion}
     set {_uniqueStorage()._startsAfterCompletion = newValue}
+  }
+
+  /// Those of starts_after that only have to run, healthy or not.
+  package var startsAfterStart: [String] {
+    get {_storage._startsAfterStart}
+    set {_uniqueStorage()._startsAfterStart = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2443,6 +2455,16 @@ package nonisolated struct Warren_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._networkOf = newValue}
   }
 
+  /// needs feature level 7
+  package var imageCheckTimings: Warren_V1_HealthTimings {
+    get {_storage._imageCheckTimings ?? Warren_V1_HealthTimings()}
+    set {_uniqueStorage()._imageCheckTimings = newValue}
+  }
+  /// Returns true if `imageCheckTimings` has been explicitly set.
+  package var hasImageCheckTimings: Bool {_storage._imageCheckTimings != nil}
+  /// Clears the value of `imageCheckTimings`. Subsequent reads from it will return its default value.
+  package mutating func clearImageCheckTimings() {_uniqueStorage()._imageCheckTimings = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2459,6 +2481,9 @@ package nonisolated struct Warren_V1_NetworkAttachment: Sendable {
 
   /// further names in this network
   package var aliases: [String] = []
+
+  /// a fixed IPv4 address in this network; needs feature level 7
+  package var address: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2543,6 +2568,9 @@ package nonisolated struct Warren_V1_HealthCheck: Sendable {
   /// Clears the value of `startInterval`. Subsequent reads from it will return its default value.
   package mutating func clearStartInterval() {self._startInterval = nil}
 
+  /// as liveness, it restarts only a container that has passed it
+  package var waitForFirstSuccess: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Probe: Equatable, Sendable {
@@ -2552,6 +2580,60 @@ package nonisolated struct Warren_V1_HealthCheck: Sendable {
     case grpc(Warren_V1_GRPCProbe)
 
   }
+
+  package init() {}
+
+  fileprivate var _interval: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _timeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _startPeriod: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _startInterval: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// What is set replaces the value of the image's HEALTHCHECK.
+package nonisolated struct Warren_V1_HealthTimings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var interval: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_interval ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_interval = newValue}
+  }
+  /// Returns true if `interval` has been explicitly set.
+  package var hasInterval: Bool {self._interval != nil}
+  /// Clears the value of `interval`. Subsequent reads from it will return its default value.
+  package mutating func clearInterval() {self._interval = nil}
+
+  package var timeout: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeout = newValue}
+  }
+  /// Returns true if `timeout` has been explicitly set.
+  package var hasTimeout: Bool {self._timeout != nil}
+  /// Clears the value of `timeout`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeout() {self._timeout = nil}
+
+  package var retries: UInt32 = 0
+
+  package var startPeriod: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_startPeriod ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_startPeriod = newValue}
+  }
+  /// Returns true if `startPeriod` has been explicitly set.
+  package var hasStartPeriod: Bool {self._startPeriod != nil}
+  /// Clears the value of `startPeriod`. Subsequent reads from it will return its default value.
+  package mutating func clearStartPeriod() {self._startPeriod = nil}
+
+  package var startInterval: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_startInterval ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_startInterval = newValue}
+  }
+  /// Returns true if `startInterval` has been explicitly set.
+  package var hasStartInterval: Bool {self._startInterval != nil}
+  /// Clears the value of `startInterval`. Subsequent reads from it will return its default value.
+  package mutating func clearStartInterval() {self._startInterval = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
@@ -2885,11 +2967,73 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._exposedPorts = newValue}
   }
 
+  /// A worker below feature level 7 ignores these five.
+  package var keepFiles: Bool {
+    get {_storage._keepFiles}
+    set {_uniqueStorage()._keepFiles = newValue}
+  }
+
+  /// variables of the image that are removed
+  package var unsetEnv: [String] {
+    get {_storage._unsetEnv}
+    set {_uniqueStorage()._unsetEnv = newValue}
+  }
+
+  /// relative to 1024; 0 = by the reservation
+  package var cpuShares: UInt32 {
+    get {_storage._cpuShares}
+    set {_uniqueStorage()._cpuShares = newValue}
+  }
+
+  /// memory and swap together; 0 = no swap, -1 = unlimited
+  package var memorySwapBytes: Int64 {
+    get {_storage._memorySwapBytes}
+    set {_uniqueStorage()._memorySwapBytes = newValue}
+  }
+
+  package var oomScoreAdjust: Int32 {
+    get {_storage._oomScoreAdjust}
+    set {_uniqueStorage()._oomScoreAdjust = newValue}
+  }
+
+  /// These need feature level 7.
+  package var postStart: [Warren_V1_LifecycleHook] {
+    get {_storage._postStart}
+    set {_uniqueStorage()._postStart = newValue}
+  }
+
+  package var preStop: [Warren_V1_LifecycleHook] {
+    get {_storage._preStop}
+    set {_uniqueStorage()._preStop = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A command that runs in a container after its start or before its stop signal.
+package nonisolated struct Warren_V1_LifecycleHook: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var command: [String] = []
+
+  package var user: String = String()
+
+  package var workingDirectory: String = String()
+
+  /// "KEY=VALUE"
+  package var env: [String] = []
+
+  package var privileged: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A container's use of a secret or a config.
@@ -2913,6 +3057,9 @@ package nonisolated struct Warren_V1_SecretReference: Sendable {
   package var secretID: String = String()
 
   package var version: UInt64 = 0
+
+  /// the file belongs to the container's user, not to uid
+  package var ownedByUser: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3200,11 +3347,75 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._awaitsVerification = newValue}
   }
 
+  /// The image of its successor. The task runs on until its node has that.
+  package var nextImage: Warren_V1_ImageRequest {
+    get {_storage._nextImage ?? Warren_V1_ImageRequest()}
+    set {_uniqueStorage()._nextImage = newValue}
+  }
+  /// Returns true if `nextImage` has been explicitly set.
+  package var hasNextImage: Bool {_storage._nextImage != nil}
+  /// Clears the value of `nextImage`. Subsequent reads from it will return its default value.
+  package mutating func clearNextImage() {_uniqueStorage()._nextImage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_ImageRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_requestedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_requestedAt = newValue}
+  }
+  /// Returns true if `requestedAt` has been explicitly set.
+  package var hasRequestedAt: Bool {self._requestedAt != nil}
+  /// Clears the value of `requestedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRequestedAt() {self._requestedAt = nil}
+
+  package var revision: UInt64 = 0
+
+  package var reference: String = String()
+
+  /// empty while the tag is not pinned
+  package var digest: String = String()
+
+  package var pullPolicy: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _requestedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_ImageFetch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var request: Warren_V1_ImageRequest {
+    get {_request ?? Warren_V1_ImageRequest()}
+    set {_request = newValue}
+  }
+  /// Returns true if `request` has been explicitly set.
+  package var hasRequest: Bool {self._request != nil}
+  /// Clears the value of `request`. Subsequent reads from it will return its default value.
+  package mutating func clearRequest() {self._request = nil}
+
+  /// empty when the image is on the node
+  package var failure: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _request: Warren_V1_ImageRequest? = nil
 }
 
 package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
@@ -3318,6 +3529,33 @@ package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
   package var exposedPorts: [String] {
     get {_storage._exposedPorts}
     set {_uniqueStorage()._exposedPorts = newValue}
+  }
+
+  /// the answer to Task.next_image
+  package var nextImage: Warren_V1_ImageFetch {
+    get {_storage._nextImage ?? Warren_V1_ImageFetch()}
+    set {_uniqueStorage()._nextImage = newValue}
+  }
+  /// Returns true if `nextImage` has been explicitly set.
+  package var hasNextImage: Bool {_storage._nextImage != nil}
+  /// Clears the value of `nextImage`. Subsequent reads from it will return its default value.
+  package mutating func clearNextImage() {_uniqueStorage()._nextImage = nil}
+
+  /// its post_start hooks have succeeded
+  package var postStartDone: Bool {
+    get {_storage._postStartDone}
+    set {_uniqueStorage()._postStartDone = newValue}
+  }
+
+  package var postStartFailure: String {
+    get {_storage._postStartFailure}
+    set {_uniqueStorage()._postStartFailure = newValue}
+  }
+
+  /// what went wrong without stopping it
+  package var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -5178,6 +5416,81 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
 
   /// of the stack: where a rollback would lead; 0 = nowhere
   package var previousDeploy: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_CheckDeployRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var serviceIds: [String] = []
+
+  /// The checked_at of the first answer. A container that failed before it gets another attempt.
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  /// a task that fits no node is not a failure
+  package var waitForNodes: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// The deploy has succeeded when there is neither a failure nor anything to wait for.
+package nonisolated struct Warren_V1_CheckDeployResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var checkedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_checkedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_checkedAt = newValue}
+  }
+  /// Returns true if `checkedAt` has been explicitly set.
+  package var hasCheckedAt: Bool {self._checkedAt != nil}
+  /// Clears the value of `checkedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCheckedAt() {self._checkedAt = nil}
+
+  /// at most one for each service
+  package var failures: [Warren_V1_DeployProblem] = []
+
+  /// at most one for each service
+  package var waiting: [Warren_V1_DeployProblem] = []
+
+  package var notes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _checkedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_DeployProblem: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of the task, or of a service that has none
+  package var name: String = String()
+
+  package var message: String = String()
+
+  /// of the task's log
+  package var lastLines: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9015,7 +9328,7 @@ nonisolated extension Warren_V1_ServiceRevision: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Rollout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0")
 
   fileprivate class _StorageClass {
     var _kind: Warren_V1_RolloutKind = .unspecified
@@ -9033,6 +9346,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
     var _canaryWeights: [UInt32] = []
     var _promotions: UInt32 = 0
     var _promotedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _pausedByFailure: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9058,6 +9372,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       _canaryWeights = source._canaryWeights
       _promotions = source._promotions
       _promotedAt = source._promotedAt
+      _pausedByFailure = source._pausedByFailure
     }
   }
 
@@ -9091,6 +9406,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         case 13: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._canaryWeights) }()
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._promotions) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._promotedAt) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._pausedByFailure) }()
         default: break
         }
       }
@@ -9148,6 +9464,9 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._promotedAt {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      if _storage._pausedByFailure != false {
+        try visitor.visitSingularBoolField(value: _storage._pausedByFailure, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9172,6 +9491,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._canaryWeights != rhs_storage._canaryWeights {return false}
         if _storage._promotions != rhs_storage._promotions {return false}
         if _storage._promotedAt != rhs_storage._promotedAt {return false}
+        if _storage._pausedByFailure != rhs_storage._pausedByFailure {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9183,7 +9503,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -9194,6 +9514,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _rollback: Warren_V1_UpdatePolicy? = nil
     var _startsAfter: [String] = []
     var _startsAfterCompletion: [String] = []
+    var _startsAfterStart: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9212,6 +9533,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _rollback = source._rollback
       _startsAfter = source._startsAfter
       _startsAfterCompletion = source._startsAfterCompletion
+      _startsAfterStart = source._startsAfterStart
     }
   }
 
@@ -9263,6 +9585,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._rollback) }()
         case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfter) }()
         case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterCompletion) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
         default: break
         }
       }
@@ -9307,6 +9630,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._startsAfterCompletion.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._startsAfterCompletion, fieldNumber: 9)
       }
+      if !_storage._startsAfterStart.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._startsAfterStart, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9324,6 +9650,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._rollback != rhs_storage._rollback {return false}
         if _storage._startsAfter != rhs_storage._startsAfter {return false}
         if _storage._startsAfterCompletion != rhs_storage._startsAfterCompletion {return false}
+        if _storage._startsAfterStart != rhs_storage._startsAfterStart {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9481,7 +9808,7 @@ nonisolated extension Warren_V1_GlobalMode: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}container\0\u{1}limits\0\u{1}reservations\0\u{1}restart\0\u{1}placement\0\u{1}network\0\u{1}ports\0\u{3}pids_limit\0\u{1}readiness\0\u{1}liveness\0\u{3}ignore_image_health\0\u{1}networks\0\u{3}network_aliases\0\u{1}pin\0\u{3}dns_round_robin\0\u{3}network_of\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}container\0\u{1}limits\0\u{1}reservations\0\u{1}restart\0\u{1}placement\0\u{1}network\0\u{1}ports\0\u{3}pids_limit\0\u{1}readiness\0\u{1}liveness\0\u{3}ignore_image_health\0\u{1}networks\0\u{3}network_aliases\0\u{1}pin\0\u{3}dns_round_robin\0\u{3}network_of\0\u{3}image_check_timings\0")
 
   fileprivate class _StorageClass {
     var _container: Warren_V1_ContainerSpec? = nil
@@ -9500,6 +9827,7 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
     var _pin: Bool = false
     var _dnsRoundRobin: Bool = false
     var _networkOf: String = String()
+    var _imageCheckTimings: Warren_V1_HealthTimings? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9526,6 +9854,7 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
       _pin = source._pin
       _dnsRoundRobin = source._dnsRoundRobin
       _networkOf = source._networkOf
+      _imageCheckTimings = source._imageCheckTimings
     }
   }
 
@@ -9560,6 +9889,7 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._pin) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._dnsRoundRobin) }()
         case 16: try { try decoder.decodeSingularStringField(value: &_storage._networkOf) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._imageCheckTimings) }()
         default: break
         }
       }
@@ -9620,6 +9950,9 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._networkOf.isEmpty {
         try visitor.visitSingularStringField(value: _storage._networkOf, fieldNumber: 16)
       }
+      try { if let v = _storage._imageCheckTimings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9645,6 +9978,7 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._pin != rhs_storage._pin {return false}
         if _storage._dnsRoundRobin != rhs_storage._dnsRoundRobin {return false}
         if _storage._networkOf != rhs_storage._networkOf {return false}
+        if _storage._imageCheckTimings != rhs_storage._imageCheckTimings {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9656,7 +9990,7 @@ nonisolated extension Warren_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_NetworkAttachment: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NetworkAttachment"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}aliases\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}aliases\0\u{1}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9666,6 +10000,7 @@ nonisolated extension Warren_V1_NetworkAttachment: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.aliases) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.address) }()
       default: break
       }
     }
@@ -9678,12 +10013,16 @@ nonisolated extension Warren_V1_NetworkAttachment: SwiftProtobuf.Message, SwiftP
     if !self.aliases.isEmpty {
       try visitor.visitRepeatedStringField(value: self.aliases, fieldNumber: 2)
     }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_NetworkAttachment, rhs: Warren_V1_NetworkAttachment) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.aliases != rhs.aliases {return false}
+    if lhs.address != rhs.address {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9691,7 +10030,7 @@ nonisolated extension Warren_V1_NetworkAttachment: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_HealthCheck: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HealthCheck"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exec\0\u{1}http\0\u{1}tcp\0\u{1}grpc\0\u{1}interval\0\u{1}timeout\0\u{1}retries\0\u{3}start_period\0\u{3}start_interval\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exec\0\u{1}http\0\u{1}tcp\0\u{1}grpc\0\u{1}interval\0\u{1}timeout\0\u{1}retries\0\u{3}start_period\0\u{3}start_interval\0\u{3}wait_for_first_success\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9756,6 +10095,7 @@ nonisolated extension Warren_V1_HealthCheck: SwiftProtobuf.Message, SwiftProtobu
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.retries) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._startPeriod) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._startInterval) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.waitForFirstSuccess) }()
       default: break
       }
     }
@@ -9800,11 +10140,69 @@ nonisolated extension Warren_V1_HealthCheck: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._startInterval {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if self.waitForFirstSuccess != false {
+      try visitor.visitSingularBoolField(value: self.waitForFirstSuccess, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_HealthCheck, rhs: Warren_V1_HealthCheck) -> Bool {
     if lhs.probe != rhs.probe {return false}
+    if lhs._interval != rhs._interval {return false}
+    if lhs._timeout != rhs._timeout {return false}
+    if lhs.retries != rhs.retries {return false}
+    if lhs._startPeriod != rhs._startPeriod {return false}
+    if lhs._startInterval != rhs._startInterval {return false}
+    if lhs.waitForFirstSuccess != rhs.waitForFirstSuccess {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_HealthTimings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthTimings"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}interval\0\u{1}timeout\0\u{1}retries\0\u{3}start_period\0\u{3}start_interval\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._interval) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._timeout) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.retries) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._startPeriod) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._startInterval) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._interval {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._timeout {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.retries != 0 {
+      try visitor.visitSingularUInt32Field(value: self.retries, fieldNumber: 3)
+    }
+    try { if let v = self._startPeriod {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._startInterval {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_HealthTimings, rhs: Warren_V1_HealthTimings) -> Bool {
     if lhs._interval != rhs._interval {return false}
     if lhs._timeout != rhs._timeout {return false}
     if lhs.retries != rhs.retries {return false}
@@ -10226,7 +10624,7 @@ nonisolated extension Warren_V1_ContainerSpec: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ContainerOptions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0")
 
   fileprivate class _StorageClass {
     var _privileged: Bool = false
@@ -10248,6 +10646,13 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
     var _logMaxFiles: UInt32 = 0
     var _dockerApiPaths: [String] = []
     var _exposedPorts: [String] = []
+    var _keepFiles: Bool = false
+    var _unsetEnv: [String] = []
+    var _cpuShares: UInt32 = 0
+    var _memorySwapBytes: Int64 = 0
+    var _oomScoreAdjust: Int32 = 0
+    var _postStart: [Warren_V1_LifecycleHook] = []
+    var _preStop: [Warren_V1_LifecycleHook] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10277,6 +10682,13 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       _logMaxFiles = source._logMaxFiles
       _dockerApiPaths = source._dockerApiPaths
       _exposedPorts = source._exposedPorts
+      _keepFiles = source._keepFiles
+      _unsetEnv = source._unsetEnv
+      _cpuShares = source._cpuShares
+      _memorySwapBytes = source._memorySwapBytes
+      _oomScoreAdjust = source._oomScoreAdjust
+      _postStart = source._postStart
+      _preStop = source._preStop
     }
   }
 
@@ -10314,6 +10726,13 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         case 17: try { try decoder.decodeSingularUInt32Field(value: &_storage._logMaxFiles) }()
         case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._dockerApiPaths) }()
         case 19: try { try decoder.decodeRepeatedStringField(value: &_storage._exposedPorts) }()
+        case 20: try { try decoder.decodeSingularBoolField(value: &_storage._keepFiles) }()
+        case 21: try { try decoder.decodeRepeatedStringField(value: &_storage._unsetEnv) }()
+        case 22: try { try decoder.decodeSingularUInt32Field(value: &_storage._cpuShares) }()
+        case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._memorySwapBytes) }()
+        case 24: try { try decoder.decodeSingularInt32Field(value: &_storage._oomScoreAdjust) }()
+        case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._postStart) }()
+        case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._preStop) }()
         default: break
         }
       }
@@ -10379,6 +10798,27 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       if !_storage._exposedPorts.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._exposedPorts, fieldNumber: 19)
       }
+      if _storage._keepFiles != false {
+        try visitor.visitSingularBoolField(value: _storage._keepFiles, fieldNumber: 20)
+      }
+      if !_storage._unsetEnv.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._unsetEnv, fieldNumber: 21)
+      }
+      if _storage._cpuShares != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._cpuShares, fieldNumber: 22)
+      }
+      if _storage._memorySwapBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._memorySwapBytes, fieldNumber: 23)
+      }
+      if _storage._oomScoreAdjust != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._oomScoreAdjust, fieldNumber: 24)
+      }
+      if !_storage._postStart.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._postStart, fieldNumber: 25)
+      }
+      if !_storage._preStop.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._preStop, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10407,6 +10847,13 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         if _storage._logMaxFiles != rhs_storage._logMaxFiles {return false}
         if _storage._dockerApiPaths != rhs_storage._dockerApiPaths {return false}
         if _storage._exposedPorts != rhs_storage._exposedPorts {return false}
+        if _storage._keepFiles != rhs_storage._keepFiles {return false}
+        if _storage._unsetEnv != rhs_storage._unsetEnv {return false}
+        if _storage._cpuShares != rhs_storage._cpuShares {return false}
+        if _storage._memorySwapBytes != rhs_storage._memorySwapBytes {return false}
+        if _storage._oomScoreAdjust != rhs_storage._oomScoreAdjust {return false}
+        if _storage._postStart != rhs_storage._postStart {return false}
+        if _storage._preStop != rhs_storage._preStop {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10416,9 +10863,59 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
   }
 }
 
+nonisolated extension Warren_V1_LifecycleHook: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LifecycleHook"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}user\0\u{3}working_directory\0\u{1}env\0\u{1}privileged\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.command) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.workingDirectory) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.env) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.privileged) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.command.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.command, fieldNumber: 1)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if !self.workingDirectory.isEmpty {
+      try visitor.visitSingularStringField(value: self.workingDirectory, fieldNumber: 3)
+    }
+    if !self.env.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.env, fieldNumber: 4)
+    }
+    if self.privileged != false {
+      try visitor.visitSingularBoolField(value: self.privileged, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LifecycleHook, rhs: Warren_V1_LifecycleHook) -> Bool {
+    if lhs.command != rhs.command {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.workingDirectory != rhs.workingDirectory {return false}
+    if lhs.env != rhs.env {return false}
+    if lhs.privileged != rhs.privileged {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_SecretReference: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SecretReference"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}target\0\u{1}uid\0\u{1}gid\0\u{1}mode\0\u{3}secret_id\0\u{1}version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}target\0\u{1}uid\0\u{1}gid\0\u{1}mode\0\u{3}secret_id\0\u{1}version\0\u{3}owned_by_user\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10433,6 +10930,7 @@ nonisolated extension Warren_V1_SecretReference: SwiftProtobuf.Message, SwiftPro
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.mode) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.secretID) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.ownedByUser) }()
       default: break
       }
     }
@@ -10460,6 +10958,9 @@ nonisolated extension Warren_V1_SecretReference: SwiftProtobuf.Message, SwiftPro
     if self.version != 0 {
       try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 7)
     }
+    if self.ownedByUser != false {
+      try visitor.visitSingularBoolField(value: self.ownedByUser, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10471,6 +10972,7 @@ nonisolated extension Warren_V1_SecretReference: SwiftProtobuf.Message, SwiftPro
     if lhs.mode != rhs.mode {return false}
     if lhs.secretID != rhs.secretID {return false}
     if lhs.version != rhs.version {return false}
+    if lhs.ownedByUser != rhs.ownedByUser {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10687,7 +11189,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -10715,6 +11217,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _lingers: Bool = false
     var _paths: [Warren_V1_VolumeBinding] = []
     var _awaitsVerification: Bool = false
+    var _nextImage: Warren_V1_ImageRequest? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10750,6 +11253,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _lingers = source._lingers
       _paths = source._paths
       _awaitsVerification = source._awaitsVerification
+      _nextImage = source._nextImage
     }
   }
 
@@ -10793,6 +11297,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._lingers) }()
         case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._paths) }()
         case 25: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsVerification) }()
+        case 26: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
         default: break
         }
       }
@@ -10880,6 +11385,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._awaitsVerification != false {
         try visitor.visitSingularBoolField(value: _storage._awaitsVerification, fieldNumber: 25)
       }
+      try { if let v = _storage._nextImage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10914,6 +11422,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._lingers != rhs_storage._lingers {return false}
         if _storage._paths != rhs_storage._paths {return false}
         if _storage._awaitsVerification != rhs_storage._awaitsVerification {return false}
+        if _storage._nextImage != rhs_storage._nextImage {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10923,9 +11432,102 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
   }
 }
 
+nonisolated extension Warren_V1_ImageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImageRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}requested_at\0\u{1}revision\0\u{1}reference\0\u{1}digest\0\u{3}pull_policy\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._requestedAt) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.reference) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.pullPolicy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._requestedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.revision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 2)
+    }
+    if !self.reference.isEmpty {
+      try visitor.visitSingularStringField(value: self.reference, fieldNumber: 3)
+    }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 4)
+    }
+    if !self.pullPolicy.isEmpty {
+      try visitor.visitSingularStringField(value: self.pullPolicy, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImageRequest, rhs: Warren_V1_ImageRequest) -> Bool {
+    if lhs._requestedAt != rhs._requestedAt {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.reference != rhs.reference {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.pullPolicy != rhs.pullPolicy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ImageFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImageFetch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}request\0\u{1}failure\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._request) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.failure) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._request {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.failure.isEmpty {
+      try visitor.visitSingularStringField(value: self.failure, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImageFetch, rhs: Warren_V1_ImageFetch) -> Bool {
+    if lhs._request != rhs._request {return false}
+    if lhs.failure != rhs.failure {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt32 = 0
@@ -10944,6 +11546,10 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
     var _mountedVolumes: Bool = false
     var _anonymousVolumes: [String] = []
     var _exposedPorts: [String] = []
+    var _nextImage: Warren_V1_ImageFetch? = nil
+    var _postStartDone: Bool = false
+    var _postStartFailure: String = String()
+    var _warnings: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10970,6 +11576,10 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       _mountedVolumes = source._mountedVolumes
       _anonymousVolumes = source._anonymousVolumes
       _exposedPorts = source._exposedPorts
+      _nextImage = source._nextImage
+      _postStartDone = source._postStartDone
+      _postStartFailure = source._postStartFailure
+      _warnings = source._warnings
     }
   }
 
@@ -11004,6 +11614,10 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._mountedVolumes) }()
         case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._anonymousVolumes) }()
         case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._exposedPorts) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
+        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._postStartDone) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._postStartFailure) }()
+        case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
         default: break
         }
       }
@@ -11064,6 +11678,18 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._exposedPorts.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._exposedPorts, fieldNumber: 16)
       }
+      try { if let v = _storage._nextImage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
+      if _storage._postStartDone != false {
+        try visitor.visitSingularBoolField(value: _storage._postStartDone, fieldNumber: 18)
+      }
+      if !_storage._postStartFailure.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._postStartFailure, fieldNumber: 19)
+      }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11089,6 +11715,10 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._mountedVolumes != rhs_storage._mountedVolumes {return false}
         if _storage._anonymousVolumes != rhs_storage._anonymousVolumes {return false}
         if _storage._exposedPorts != rhs_storage._exposedPorts {return false}
+        if _storage._nextImage != rhs_storage._nextImage {return false}
+        if _storage._postStartDone != rhs_storage._postStartDone {return false}
+        if _storage._postStartFailure != rhs_storage._postStartFailure {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -14284,6 +14914,139 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.findings != rhs.findings {return false}
     if lhs.operationID != rhs.operationID {return false}
     if lhs.previousDeploy != rhs.previousDeploy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CheckDeployRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.serviceIds) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.waitForNodes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.serviceIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.serviceIds, fieldNumber: 1)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.waitForNodes != false {
+      try visitor.visitSingularBoolField(value: self.waitForNodes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CheckDeployRequest, rhs: Warren_V1_CheckDeployRequest) -> Bool {
+    if lhs.serviceIds != rhs.serviceIds {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs.waitForNodes != rhs.waitForNodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CheckDeployResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}checked_at\0\u{1}failures\0\u{1}waiting\0\u{1}notes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._checkedAt) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.waiting) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._checkedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.failures.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.failures, fieldNumber: 2)
+    }
+    if !self.waiting.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.waiting, fieldNumber: 3)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CheckDeployResponse, rhs: Warren_V1_CheckDeployResponse) -> Bool {
+    if lhs._checkedAt != rhs._checkedAt {return false}
+    if lhs.failures != rhs.failures {return false}
+    if lhs.waiting != rhs.waiting {return false}
+    if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployProblem"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}last_lines\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.message.isEmpty {
+      try visitor.visitSingularStringField(value: self.message, fieldNumber: 2)
+    }
+    if !self.lastLines.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.lastLines, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeployProblem, rhs: Warren_V1_DeployProblem) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.message != rhs.message {return false}
+    if lhs.lastLines != rhs.lastLines {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

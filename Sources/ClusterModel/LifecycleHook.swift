@@ -1,0 +1,18 @@
+/// A command that runs in a container after its start or before its stop signal. Empty fields are the container's.
+package struct LifecycleHook: Hashable, Sendable {
+  package var command: [String]
+  package var user = ""
+  package var workingDirectory = ""
+  /// `KEY=VALUE`, added to the container's.
+  package var env: [String] = []
+  /// It gets all capabilities.
+  package var isPrivileged = false
+
+  package init(command: [String]) { self.command = command }
+
+  var texts: [String] { command + env + [user, workingDirectory] }
+}
+
+extension ClusterTask {
+  package var awaitsPostStart: Bool { !spec.container.options.postStart.isEmpty && !status.isPostStartDone }
+}

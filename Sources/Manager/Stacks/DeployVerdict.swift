@@ -1,0 +1,170 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+
+/// Whether the services of a deploy run, and whether waiting can still help. It is a pure function of the store, so
+/// every manager gives the same answer.
+package struct DeployVerdict {
+  package struct Problem: Equatable {
+    /// Of the task, or of a service that has none.
+    package var name: String
+    package var message: String
+    package var lastLines: [String] = []
+  }
+
+  /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
+  static let placementGrace = Duration.seconds(5)
+
+  /// At most one for each service.
+  package private(set) var failures: [Problem] = []
+  /// At most one for each service. The deploy has succeeded when this and `failures` are empty.
+  package private(set) var waiting: [Problem] = []
+  package private(set) var notes: [String] = []
+
+  private let services: [ClusterService]
+  private let jobs: Set<String>
+  private let view: StoreView
+  private let since: Timestamp
+  private let now: Timestamp
+  private let waitsForNodes: Bool
+
+  /// - Parameters:
+  ///   - since: when the wait began. The cause of an earlier failure may be gone, so its task gets another attempt.
+  ///   - waitsForNodes: a task that fits no node is not a failure.
+  package init(of ids: [ServiceID], in view: StoreView, since: Timestamp, now: Timestamp, waitsForNodes: Bool) {
+    services = ids.compactMap(view.service)
+    jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
+    self.view = view
+    self.since = since
+    self.now = now
+    self.waitsForNodes = waitsForNodes || view.mayMakeRoom
+    for service in services { judge(service) }
+  }
+
+  private mutating func judge(_ service: ClusterService) {
+    let name = service.spec.name
+    let tasks = currentTasks(of: service)
+    let unsettled = tasks.filter { settledAt($0, of: service) == nil }
+    if service.deleting {
+      failures.append(Problem(name: name, message: "was deleted meanwhile; see 'warren events'"))
+    } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
+      failures.append(problem)
+    } else if let task = unsettled.first {
+      waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
+    } else if service.waitsToStart || service.rollout?.state == .running {
+      waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
+    } else if tasks.isEmpty, service.spec.mode == .global, !waitsForNodes, isPastGrace(service.meta) {
+      failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
+    } else if !service.isRolling, tasks.count < service.spec.mode.replicas ?? 1 {
+      waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
+    } else if !jobs.contains(name), tasks.contains(where: { $0.status.state == .complete }) {
+      notes.append("\(name) has ended with status 0; 'warren service update \(name) --force' runs it again")
+    }
+  }
+
+  /// Without those of a global service on nodes that are down: rollouts do not wait for them either.
+  private func currentTasks(of service: ClusterService) -> [ClusterTask] {
+    view.tasks(ofService: service.id)
+      .filter { $0.desiredState == .running && $0.revision == service.revision && ($0.slot > 0 || !isAway($0)) }
+      .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+  }
+
+  private func isAway(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(view.node)?.state == .down }
+
+  private func isPastGrace(_ meta: Meta) -> Bool { now >= max(since, meta.updatedAt) + Self.placementGrace }
+
+  /// When it became healthy, completed, or had run for its monitor time. Nil while it has not.
+  private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
+    if task.status.state == .complete { return task.meta.updatedAt }
+    guard task.status.isUp, !task.awaitsPostStart, !isAway(task), !jobs.contains(service.spec.name) else { return nil }
+    // A container that crashes again and again may pass its check in between.
+    if task.readinessCheck != nil, task.status.attempt == 0 { return task.meta.updatedAt }
+    let due = task.ranFrom + service.rolloutPolicy.monitor
+    return due <= now ? due : nil
+  }
+
+  private static let waitHint = "or wait for a node with --timeout"
+
+  private func failure(of task: ClusterTask, of service: ClusterService) -> Problem? {
+    let message = placementFailure(of: task) ?? containerFailure(of: task, of: service)
+    return message.map { Problem(name: task.displayName, message: $0, lastLines: task.lastLines) }
+  }
+
+  private func placementFailure(of task: ClusterTask) -> String? {
+    guard !waitsForNodes, isPastGrace(task.meta) else { return nil }
+    if let node = task.nodeID, isAway(task) {
+      let isReplaced = view.tasks(ofService: task.serviceID).contains {
+        $0.slot == task.slot && $0.desiredState == .running && !isAway($0)
+      }
+      return isReplaced ? nil : "is on node \(node), which is down; start that node, \(Self.waitHint)"
+    }
+    guard task.status.state == .pending, view.service(named: task.spec.networkOf)?.waitsToStart != true else {
+      return nil
+    }
+    return "fits no node; \(task.status.message); correct that, \(Self.waitHint)"
+  }
+
+  private func containerFailure(of task: ClusterTask, of service: ClusterService) -> String? {
+    let status = task.status
+    let logs = "see 'warren service logs \(task.serviceName)'"
+    let retry = "run it again with 'warren service update \(task.serviceName) --force'"
+    if let health = status.health, health.state == .unhealthy, health.lacksProgram {
+      return "has a health check that cannot run; \(health.output); correct the check and deploy again"
+    }
+    // The rollout's policy decides what a failure means.
+    if service.isRolling, task.provenAt == nil { return nil }
+    if status.state == .failed {
+      return "failed and its restart policy allows no further attempt; \(status.message); \(logs), \(retry)"
+    }
+    if !status.postStartFailure.isEmpty { return "runs, but \(status.postStartFailure); correct the hook, or \(retry)" }
+    guard task.keepsFailing, task.meta.updatedAt > since else { return nil }
+    if task.couldNotStart { return "cannot start; \(status.message.withoutFullStop); correct that and deploy again" }
+    if mayHaveLackedAnother(task, of: service) { return nil }
+    return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(logs)"
+  }
+
+  /// Whether it failed before a service that it may need was up: one that it starts after, or any that still pulls.
+  private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
+    services.contains { other in
+      if other.id == service.id { return false }
+      let tasks = currentTasks(of: other)
+      guard service.spec.startsAfter.contains(other.spec.name) else {
+        return tasks.contains { $0.status.state == .preparing && $0.status.attempt == 0 && !isAway($0) }
+      }
+      // An unhealthy one has had its time, and its check may be waiting for this task.
+      return tasks.contains {
+        $0.status.health?.state != .unhealthy && settledAt($0, of: other).map { $0 > task.meta.updatedAt } ?? true
+      }
+    }
+  }
+}
+
+extension StoreView {
+  /// Whether something is under way that may free a port, memory or a volume for a pending task.
+  fileprivate var mayMakeRoom: Bool {
+    if volumes.contains(where: { $0.transfer != nil }) { return true }
+    return tasks.contains { task in
+      guard task.isPlaced, !task.status.state.isTerminal, task.nodeID.flatMap(node)?.state == .ready else {
+        return false
+      }
+      if task.desiredState != .running || task.nextImage != nil { return true }
+      guard let service = service(task.serviceID), service.rollout?.state == .running else { return false }
+      return task.revision == service.revision && task.provenAt == nil && task.status.health?.state != .unhealthy
+    }
+  }
+}
+
+extension ClusterTask {
+  fileprivate var delayText: String {
+    guard status.state == .running else {
+      return "is \(status.state)" + (status.message.isEmpty ? "" : ": \(status.message)")
+    }
+    if let health = status.health, !health.isReady { return "is not healthy yet: \(health.output)" }
+    return awaitsPostStart ? "runs its post_start hooks" : "has not run for long enough yet"
+  }
+}
+
+extension TaskHealth {
+  /// A shell exits with 126 or 127 when it cannot run a program. `curl … || exit 1` hides that, but not the message.
+  fileprivate var lacksProgram: Bool { output.contains(/exited with 12[67]\b|sh: .*: (command )?not found$/) }
+}

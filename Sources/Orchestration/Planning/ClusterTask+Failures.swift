@@ -1,0 +1,25 @@
+package import ClusterModel
+
+/// What rollouts and deploys conclude from a task's failures.
+extension ClusterTask {
+  /// Whether its restarts are unlikely to help. Many programs exit a few times while their database starts, so a
+  /// container that runs gets about a quarter of a minute. One that cannot be started gets one more attempt.
+  package var keepsFailing: Bool {
+    guard status.state == .waiting, let exit = status.lastExit, exit.reason != ExitStatus.lostWithItsMachine else {
+      return false
+    }
+    if couldNotStart { return status.attempt >= 2 }
+    return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
+  }
+
+  package var couldNotStart: Bool { status.lastExit?.reason.hasPrefix(ExitStatus.couldNotStart) == true }
+
+  /// The end of its log, as its worker reported it.
+  package var lastLines: [String] {
+    if let health = status.health, status.state == .running { return health.lastLines }
+    return status.lastExit?.lastLines ?? []
+  }
+
+  /// By the managers' clock.
+  package var ranFrom: Timestamp { runningSince ?? meta.updatedAt }
+}
