@@ -49,6 +49,7 @@ package struct ContainerOptions: Hashable, Sendable {
   package var oomScoreAdjust = 0
   package var postStart: [LifecycleHook] = []
   package var preStop: [LifecycleHook] = []
+  package var livePaths: [LivePath] = []
   package var unknown = UnknownFields()
 
   package init() {}
@@ -56,6 +57,7 @@ package struct ContainerOptions: Hashable, Sendable {
   var lists: [[String]] {
     [sysctls, extraHosts, dns, dnsSearch, dnsOptions, groups, securityOptions, deviceCgroupRules, dockerAPIPaths, exposedPorts]
       + [unsetEnv] + (postStart + preStop).map(\.texts)
+      + livePaths.map { [$0.nodeID.rawValue, $0.source, $0.target] + $0.copyTargets }
   }
 
   /// containerd gives a container with a log driver no open input but through a terminal.

@@ -18,6 +18,7 @@ extension ServiceSpec {
     for index in container.mounts.indices where container.mounts[index].kind == .volume {
       container.mounts[index].source = expand(container.mounts[index].source)
     }
+    container.options.livePaths.sort { $0.target < $1.target }
     task.container = container
   }
 }

@@ -24,6 +24,9 @@ extension ContainerOptions {
     try require(dockerAPIPaths, "Docker API path", "use an absolute path") { $0.isCleanAbsolutePath && $0.normalisedPath != "/" }
     try require(exposedPorts, "exposed port", "use for example 80/tcp") { ExposedPort($0) != nil }
     try require(unsetEnv, "variable to unset", "use its name") { !$0.isEmpty && !$0.contains("=") && !$0.hasNUL }
+    for paths in [livePaths.map(\.source), livePaths.map(\.target)] {
+      try require(paths, "live path", "use an absolute path") { $0.isCleanAbsolutePath }
+    }
     for hook in postStart + preStop { try hook.validate() }
     if cpuShares != 0, !(2...262_144).contains(cpuShares) {
       throw .invalid("CPU shares \(cpuShares) is not valid", "it is out of range", "use 2 to 262144")

@@ -17,6 +17,7 @@ extension ContainerOptions {
     oomScoreAdjust = Int(wire.oomScoreAdjust)
     postStart = wire.postStart.map(LifecycleHook.init(wire:))
     preStop = wire.preStop.map(LifecycleHook.init(wire:))
+    livePaths = wire.livePaths.map(LivePath.init(wire:))
     unknown = UnknownFields(of: wire)
   }
 
@@ -35,7 +36,25 @@ extension ContainerOptions {
       $0.oomScoreAdjust = Int32(clamping: oomScoreAdjust)
       $0.postStart = postStart.map(\.wire)
       $0.preStop = preStop.map(\.wire)
+      $0.livePaths = livePaths.map(\.wire)
       $0.restore(unknown)
+    }
+  }
+}
+
+extension LivePath {
+  init(wire: Warren_V1_LivePath) {
+    self.init(nodeID: NodeID(wire.nodeID), source: wire.source, target: wire.target, copyTargets: wire.copyTargets)
+    inode = wire.inode
+  }
+
+  var wire: Warren_V1_LivePath {
+    .with {
+      $0.nodeID = nodeID.rawValue
+      $0.source = source
+      $0.target = target
+      $0.copyTargets = copyTargets
+      $0.inode = inode
     }
   }
 }

@@ -3152,11 +3152,40 @@ package nonisolated struct Warren_V1_ContainerOptions: @unchecked Sendable {
     set {_uniqueStorage()._preStop = newValue}
   }
 
+  /// a worker below feature level 7 mounts their copies
+  package var livePaths: [Warren_V1_LivePath] {
+    get {_storage._livePaths}
+    set {_uniqueStorage()._livePaths = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The original of a read-only path that travels as configs. Its node mounts it instead of that copy.
+package nonisolated struct Warren_V1_LivePath: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String = String()
+
+  package var source: String = String()
+
+  package var target: String = String()
+
+  /// of the configs and tmpfs mounts that make up the copy
+  package var copyTargets: [String] = []
+
+  /// of a directory, so that one that was replaced changes the spec
+  package var inode: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A command that runs in a container after its start or before its stop signal.
@@ -10955,7 +10984,7 @@ nonisolated extension Warren_V1_ContainerSpec: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ContainerOptions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}privileged\0\u{1}sysctls\0\u{3}extra_hosts\0\u{1}dns\0\u{3}dns_search\0\u{3}dns_options\0\u{1}groups\0\u{3}shm_bytes\0\u{1}tty\0\u{3}stdin_open\0\u{3}host_pid\0\u{3}host_ipc\0\u{3}security_options\0\u{3}device_cgroup_rules\0\u{3}pull_policy\0\u{3}log_max_bytes\0\u{3}log_max_files\0\u{3}docker_api_paths\0\u{3}exposed_ports\0\u{3}keep_files\0\u{3}unset_env\0\u{3}cpu_shares\0\u{3}memory_swap_bytes\0\u{3}oom_score_adjust\0\u{3}post_start\0\u{3}pre_stop\0\u{3}live_paths\0")
 
   fileprivate class _StorageClass {
     var _privileged: Bool = false
@@ -10984,6 +11013,7 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
     var _oomScoreAdjust: Int32 = 0
     var _postStart: [Warren_V1_LifecycleHook] = []
     var _preStop: [Warren_V1_LifecycleHook] = []
+    var _livePaths: [Warren_V1_LivePath] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11020,6 +11050,7 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       _oomScoreAdjust = source._oomScoreAdjust
       _postStart = source._postStart
       _preStop = source._preStop
+      _livePaths = source._livePaths
     }
   }
 
@@ -11064,6 +11095,7 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         case 24: try { try decoder.decodeSingularInt32Field(value: &_storage._oomScoreAdjust) }()
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._postStart) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._preStop) }()
+        case 27: try { try decoder.decodeRepeatedMessageField(value: &_storage._livePaths) }()
         default: break
         }
       }
@@ -11150,6 +11182,9 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
       if !_storage._preStop.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._preStop, fieldNumber: 26)
       }
+      if !_storage._livePaths.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._livePaths, fieldNumber: 27)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11185,10 +11220,61 @@ nonisolated extension Warren_V1_ContainerOptions: SwiftProtobuf.Message, SwiftPr
         if _storage._oomScoreAdjust != rhs_storage._oomScoreAdjust {return false}
         if _storage._postStart != rhs_storage._postStart {return false}
         if _storage._preStop != rhs_storage._preStop {return false}
+        if _storage._livePaths != rhs_storage._livePaths {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LivePath: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LivePath"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}source\0\u{1}target\0\u{3}copy_targets\0\u{1}inode\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.source) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.copyTargets) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.inode) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
+    }
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 2)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 3)
+    }
+    if !self.copyTargets.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.copyTargets, fieldNumber: 4)
+    }
+    if self.inode != 0 {
+      try visitor.visitSingularUInt64Field(value: self.inode, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LivePath, rhs: Warren_V1_LivePath) -> Bool {
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.source != rhs.source {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.copyTargets != rhs.copyTargets {return false}
+    if lhs.inode != rhs.inode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -137,6 +137,8 @@ extension RandomModel {
     value.logMaxBytes = Int64(count())
     value.logMaxFiles = count()
     value.dockerAPIPaths = texts()
+    value.livePaths = [LivePath(nodeID: NodeID(text()), source: text(), target: text(), copyTargets: texts())]
+    value.livePaths[0].inode = UInt64(count())
     value.exposedPorts = texts()
     value.unknown = unknown()
     return value
