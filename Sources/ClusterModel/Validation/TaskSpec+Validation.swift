@@ -5,6 +5,8 @@ extension TaskSpec {
   private static let mostNanoCPUs: Int64 = 4096 * 1_000_000_000
   private static let mostMemoryBytes: Int64 = 1 << 50
   package static let mostPids = 4_194_304
+  /// Fits the usual RTP range, 10000-20000, beside a server's other ports.
+  package static let mostPorts = 10_240
 
   /// - Throws: `invalidArgument` naming the value that is wrong.
   package func validate() throws(WarrenError) {
@@ -57,9 +59,14 @@ extension TaskSpec {
   }
 
   private func validatePorts() throws(WarrenError) {
-    if ports.count > 256 { throw .invalid("\(ports.count) published ports are too many", "at most 256 are allowed", "publish fewer") }
-    for (index, port) in ports.enumerated() {
-      let text = "\(port.displayText.dropLast(4)):\(port.containerPort)/\(port.transport)"
+    if ports.count > Self.mostPorts {
+      throw .invalid(
+        "\(ports.count) published ports are too many", "at most \(Self.mostPorts) are allowed",
+        "publish fewer, or use the host's network")
+    }
+    var earlier = PortIndex()
+    for port in ports {
+      var text: String { "\(port.displayText.dropLast(4)):\(port.containerPort)/\(port.transport)" }
       if port.hostPort == 0 && !port.isAssigned || port.containerPort == 0 {
         throw .invalid("published port \(text) is not valid", "port 0 does not exist", "use ports from 1 to 65535")
       }
@@ -71,9 +78,10 @@ extension TaskSpec {
         throw .invalid(
           "published port \(text) is not valid", "containers have IPv4 addresses only", "use an IPv4 address of the node, or leave it out")
       }
-      if let other = ports[..<index].first(where: { $0.conflicts(with: port) }) {
+      if let other = earlier.conflict(with: port) {
         throw .invalid("host port \(port.displayText) is published twice", "it is the same as \(other.displayText)", "publish each host port once")
       }
+      earlier.insert(port)
       if network == .host, port.hostPort != port.containerPort {
         throw .invalid(
           "published port \(text) is not valid", "with the host's network a container listens on the host's ports themselves",

@@ -1,0 +1,18 @@
+/// Published ports by host port, so that comparing two large ranges takes linear time.
+package struct PortIndex: Sendable {
+  private var ports: [UInt16: [PublishedPort]] = [:]
+
+  package init(_ ports: [PublishedPort] = []) {
+    for port in ports { insert(port) }
+  }
+
+  package mutating func insert(_ port: PublishedPort) {
+    // A port that is not assigned yet conflicts with nothing.
+    if port.hostPort != 0 { ports[port.hostPort, default: []].append(port) }
+  }
+
+  /// The first port that cannot be published on one node with this one.
+  package func conflict(with port: PublishedPort) -> PublishedPort? {
+    ports[port.hostPort]?.first(where: port.conflicts)
+  }
+}
