@@ -16,8 +16,7 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
       throw .invalid(what, "it is not an IPv4 subnet of /8 to /20", "use for example 10.72.0.0/13")
     }
     guard subnet.description == text else { throw .invalid(what, "it does not begin at its first address", "use \(subnet)") }
-    let reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].compactMap { try? IPv4Subnet($0) }
-    if let other = reserved.first(where: subnet.overlaps) {
+    if let other = IPv4Subnet.reserved.first(where: subnet.overlaps) {
       throw .invalid(what, "it overlaps the reserved addresses \(other)", "use for example 10.72.0.0/13")
     }
     self.subnet = subnet

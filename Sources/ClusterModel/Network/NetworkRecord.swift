@@ -76,6 +76,8 @@ package struct ServiceRecord: Hashable, Sendable, Identifiable {
     guard let address = service.virtualIP else { return nil }
     self.init(id: service.id, name: service.spec.name, virtualIP: address, networks: service.spec.task.memberships)
     isRoundRobin = service.spec.task.isRoundRobin
+    // Another service may have been given them already.
+    for index in networks.indices where service.deleting { networks[index].address = nil }
   }
 }
 
@@ -99,6 +101,13 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
   package var hasOwnDNS = false
   /// As the managers last heard.
   package var state = State.notReady
+  /// Its own names resolve to itself, and its service's name leads to it while no task is ready.
+  package var isInStack = false
+  /// As the managers last heard. Like `isStandby` it is set in a stack only, which spares other tasks the updates.
+  package var isRunning = false
+  package var isStandby = false
+  /// The first of its fixed addresses, which its container sees as its own.
+  package var fixedAddress: IPv4Address?
 
   package init(id: TaskID, service: ServiceID, node: NodeID, address: IPv4Address) {
     (self.id, self.service, self.node, self.address) = (id, service, node, address)
@@ -112,6 +121,10 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     hasOwnDNS = !task.spec.container.options.dns.isEmpty
     meshPorts = task.spec.ports.filter(\.isMesh)
     state = task.desiredState != .running ? .stopping : task.isOnBridge ? .onBridge : task.status.isServing ? .serving : .notReady
+    isInStack = task.spec.container.labels[ServiceSpec.stackLabel]?.isEmpty == false
+    isRunning = isInStack && task.status.state == .running
+    isStandby = isInStack && task.isStandby
+    fixedAddress = task.spec.fixedAddresses.first
   }
 
   /// Tasks with the host's network share their node's address.

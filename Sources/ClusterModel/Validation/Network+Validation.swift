@@ -75,3 +75,24 @@ extension Underlay {
     else { throw .invalid("the network settings of node \(node) are not valid", "its worker may be damaged", "restart it") }
   }
 }
+
+extension ServiceSpec {
+  /// - Throws: `invalidArgument` for an address that no task can have, or that several tasks would have.
+  package func validateFixedAddresses() throws(WarrenError) {
+    var seen: Set<IPv4Address> = []
+    for address in task.fixedAddresses {
+      let what = "service \(name) cannot have the address \(address)"
+      if let reserved = IPv4Subnet.reserved.first(where: { $0.contains(address) }) {
+        throw .invalid(what, "\(reserved) is reserved", "use a private address such as 172.28.0.2")
+      }
+      if !seen.insert(address).inserted {
+        throw .invalid(what, "it is given in two networks", "give each network its own subnet")
+      }
+      guard let replicas = mode.replicas, replicas <= 1 else {
+        throw .invalid(
+          what, "\(mode.replicas.map { "\($0) replicas" } ?? "the tasks of a global service") cannot share it",
+          "use one replica, or remove ipv4_address and use the service's name")
+      }
+    }
+  }
+}

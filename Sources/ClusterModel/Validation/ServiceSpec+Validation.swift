@@ -15,6 +15,7 @@ extension ServiceSpec {
     try checkingImage(task.container.image)
     try task.validate()
     try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
+    try validateFixedAddresses()
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {

@@ -67,6 +67,10 @@ extension TaskEndpoint {
     self.init(id: TaskID(wire.taskID), service: ServiceID(wire.serviceID), node: NodeID(wire.nodeID), address: address)
     (slot, hostname, networks) = (Int(wire.slot), wire.hostname, wire.networks)
     hasOwnDNS = wire.ownDns
+    isInStack = wire.inStack
+    isRunning = wire.running
+    isStandby = wire.standby
+    fixedAddress = IPv4Address(wire.fixedAddress)
     meshPorts = wire.meshPorts.compactMap { try? PublishedPort(wire: $0) }
     state = State(rawValue: UInt8(clamping: wire.state.rawValue)) ?? .notReady
   }
@@ -76,6 +80,10 @@ extension TaskEndpoint {
       ($0.taskID, $0.serviceID, $0.nodeID, $0.address) = (id.rawValue, service.rawValue, node.rawValue, address.description)
       ($0.slot, $0.hostname, $0.networks) = (UInt32(clamping: slot), hostname, networks)
       ($0.meshPorts, $0.state, $0.ownDns) = (meshPorts.map(\.wire), .init(state), hasOwnDNS)
+      $0.inStack = isInStack
+      $0.running = isRunning
+      $0.standby = isStandby
+      $0.fixedAddress = fixedAddress?.description ?? ""
     }
   }
 }

@@ -531,6 +531,16 @@ package nonisolated struct Warren_V1_TaskEndpoint: Sendable {
   /// it asks servers of its own for names outside the cluster
   package var ownDns: Bool = false
 
+  package var inStack: Bool = false
+
+  /// These two are set in a stack only.
+  package var running: Bool = false
+
+  package var standby: Bool = false
+
+  /// the first, if it has any
+  package var fixedAddress: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum State: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -2125,7 +2135,7 @@ nonisolated extension Warren_V1_ServiceRecord: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_TaskEndpoint: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskEndpoint"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}service_id\0\u{3}node_id\0\u{1}address\0\u{1}slot\0\u{1}hostname\0\u{1}networks\0\u{3}mesh_ports\0\u{1}state\0\u{3}own_dns\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}service_id\0\u{3}node_id\0\u{1}address\0\u{1}slot\0\u{1}hostname\0\u{1}networks\0\u{3}mesh_ports\0\u{1}state\0\u{3}own_dns\0\u{3}in_stack\0\u{1}running\0\u{1}standby\0\u{3}fixed_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2143,6 +2153,10 @@ nonisolated extension Warren_V1_TaskEndpoint: SwiftProtobuf.Message, SwiftProtob
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.meshPorts) }()
       case 9: try { try decoder.decodeSingularEnumField(value: &self.state) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.ownDns) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.inStack) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.running) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.standby) }()
+      case 14: try { try decoder.decodeSingularStringField(value: &self.fixedAddress) }()
       default: break
       }
     }
@@ -2179,6 +2193,18 @@ nonisolated extension Warren_V1_TaskEndpoint: SwiftProtobuf.Message, SwiftProtob
     if self.ownDns != false {
       try visitor.visitSingularBoolField(value: self.ownDns, fieldNumber: 10)
     }
+    if self.inStack != false {
+      try visitor.visitSingularBoolField(value: self.inStack, fieldNumber: 11)
+    }
+    if self.running != false {
+      try visitor.visitSingularBoolField(value: self.running, fieldNumber: 12)
+    }
+    if self.standby != false {
+      try visitor.visitSingularBoolField(value: self.standby, fieldNumber: 13)
+    }
+    if !self.fixedAddress.isEmpty {
+      try visitor.visitSingularStringField(value: self.fixedAddress, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2193,6 +2219,10 @@ nonisolated extension Warren_V1_TaskEndpoint: SwiftProtobuf.Message, SwiftProtob
     if lhs.meshPorts != rhs.meshPorts {return false}
     if lhs.state != rhs.state {return false}
     if lhs.ownDns != rhs.ownDns {return false}
+    if lhs.inStack != rhs.inStack {return false}
+    if lhs.running != rhs.running {return false}
+    if lhs.standby != rhs.standby {return false}
+    if lhs.fixedAddress != rhs.fixedAddress {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

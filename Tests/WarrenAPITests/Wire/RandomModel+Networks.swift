@@ -61,6 +61,10 @@ extension RandomModel {
     value.networks = texts()
     value.meshPorts = list { $0.publishedPort() }
     value.hasOwnDNS = bool()
+    value.isInStack = bool()
+    value.isRunning = bool()
+    value.isStandby = bool()
+    value.fixedAddress = bool() ? address() : nil
     value.state = pick([.notReady, .serving, .stopping, .onBridge])
     return value
   }
