@@ -53,6 +53,8 @@ extension TaskSpec {
     // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
     let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
     if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }
+    // An older node would take minutes to write their rules.
+    if ports.count > 256 { return .compose }
     if container.mounts.contains(where: { !$0.recursive.isEmpty }) { return .dataRecords }
     if container.options != ContainerOptions() || isRoundRobin || !networkOf.isEmpty || !placement.spread.isEmpty
       || ports.contains(where: \.isAssigned) || container.hostname.contains("{")
