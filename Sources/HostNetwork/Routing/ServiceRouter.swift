@@ -73,6 +73,11 @@ package struct ServiceRouter: Sendable {
 
   package mutating func setServing(_ addresses: Set<IPv4Address>) { observe([node: PeerHealth(serving: addresses)]) }
 
+  /// Puts the services that have mesh ports into the next update.
+  package mutating func invalidateMeshPorts() {
+    changed.formUnion(byService.filter { $0.value.values.contains { !$0.meshPorts.isEmpty } }.keys)
+  }
+
   package mutating func observe(_ news: [NodeID: PeerHealth]) {
     for (peer, new) in news {
       let old = health.updateValue(new, forKey: peer) ?? PeerHealth()

@@ -893,6 +893,15 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .setSyncBase(newValue)}
   }
 
+  /// needs feature level 7
+  package var probePorts: Warren_V1_PortProbes {
+    get {
+      if case .probePorts(let v)? = request {return v}
+      return Warren_V1_PortProbes()
+    }
+    set {request = .probePorts(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -931,6 +940,8 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case getSyncBase(Warren_V1_VolumeOperation)
     /// data_id and tree
     case setSyncBase(Warren_V1_FileSync)
+    /// needs feature level 7
+    case probePorts(Warren_V1_PortProbes)
 
   }
 
@@ -1261,6 +1272,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .usage(newValue)}
   }
 
+  package var unreached: Warren_V1_PortProbes {
+    get {
+      if case .unreached(let v)? = output {return v}
+      return Warren_V1_PortProbes()
+    }
+    set {output = .unreached(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -1303,6 +1322,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     /// absent if there is none
     case syncBase(Warren_V1_FileTree)
     case usage(Warren_V1_ListUsageResponse)
+    case unreached(Warren_V1_PortProbes)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -2472,7 +2492,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2755,6 +2775,19 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .setSyncBase(v)
         }
       }()
+      case 40: try {
+        var v: Warren_V1_PortProbes?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .probePorts(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .probePorts(v)
+        }
+      }()
       default: break
       }
     }
@@ -2858,6 +2891,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .setSyncBase?: try {
       guard case .setSyncBase(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+    }()
+    case .probePorts?: try {
+      guard case .probePorts(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
     }()
     default: break
     }
@@ -3193,7 +3230,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3405,6 +3442,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .syncBase(v)
         }
       }()
+      case 40: try {
+        var v: Warren_V1_PortProbes?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .unreached(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .unreached(v)
+        }
+      }()
       default: break
       }
     }
@@ -3487,6 +3537,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .syncBase?: try {
       guard case .syncBase(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+    }()
+    case .unreached?: try {
+      guard case .unreached(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
     }()
     case nil: break
     }

@@ -137,6 +137,12 @@ package actor ClusterRouting {
   /// - Parameter isPatient: waits for a peer whose daemon is restarting.
   func drain(_ address: IPv4Address, isPatient: Bool) async throws { try await mesh.drain(address, isPatient: isPatient) }
 
+  /// Opens the mesh ports that were left closed because a program listened on them.
+  package func retryMeshPorts() {
+    router.invalidateMeshPorts()
+    work.continuation.yield()
+  }
+
   func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
 
   /// Takes the network off a machine that is no longer a node.

@@ -138,7 +138,7 @@ struct OperationServer: Sendable {
     case .surveyData(let survey):
       try await started(writer)
       try await write(try await operations.surveyData(paths: survey.paths), writer)
-    case nil:
+    case .probePorts, nil:
       throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
     }
   }
