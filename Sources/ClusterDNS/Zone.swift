@@ -42,9 +42,12 @@ struct Zone {
     }
     let suffix = ".\(ClusterResolver.domain)"
     let isOurs = name.hasSuffix(suffix)
-    if let addresses = addresses(of: isOurs ? String(name.dropLast(suffix.count)) : name, networks, for: service?.name ?? "") {
+    let shortName = isOurs ? String(name.dropLast(suffix.count)) : name
+    if let service, let asker, let found = addresses(of: shortName, for: asker, of: service) {
       let isWanted = type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.any
-      return .records(isWanted ? Set(addresses).shuffled().map(DNSQuery.Record.address) : [])
+      // A program that binds to a name takes the first address.
+      let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
+      return .records(isWanted ? addresses.map(DNSQuery.Record.address) : [])
     }
     if isOurs { return .noSuchName }
     if name == ClusterResolver.domain { return .records([]) }
@@ -52,17 +55,25 @@ struct Zone {
     return asker?.isInternal ?? (range != nil) ? .blocked : .forward
   }
 
-  /// Nil when the name does not exist in these networks.
-  private func addresses(of name: String, _ networks: [String], for asker: String) -> [IPv4Address]? {
+  /// Nil when the name does not exist in the asker's networks.
+  private func addresses(of name: String, for asker: ZoneService.Task, of home: ZoneService) -> [IPv4Address]? {
+    let networks = asker.networks
     // Two stacks that share a network may both have a `db`. The one of the asker's own stack, `shop_db` for `shop_web`, wins.
     func services(named name: String, _ networks: [String]) -> [ZoneService] {
       let all = self.services(named: name, networks)
-      let own = all.filter { $0.name.lowercased().hasSuffix("_\(name)") && asker.hasPrefix($0.name.dropLast(name.count)) }
+      let own = all.filter { $0.name.lowercased().hasSuffix("_\(name)") && home.name.hasPrefix($0.name.dropLast(name.count)) }
       return own.isEmpty ? all : own
     }
     let named = services(named: name, networks)
     let ready = { (service: ZoneService) in service.tasks.filter { $0.isBackend && $0.isVisible(in: networks) }.map(\.address) }
-    if !named.isEmpty { return named.flatMap { $0.isRoundRobin ? ready($0) : [$0.virtualIP].compactMap(\.self) } }
+    func addresses(of service: ZoneService) -> [IPv4Address] {
+      if let own = asker.ownAddress, service.name == home.name {
+        // Replicas that are resolved round-robin find each other by this name.
+        return [own] + (service.isRoundRobin ? ready(service).filter { $0 != asker.address } : [])
+      }
+      return service.isRoundRobin ? ready(service) : [service.virtualIP].compactMap(\.self)
+    }
+    if !named.isEmpty { return named.flatMap(addresses) }
     if name.hasPrefix("tasks."), case let found = services(named: String(name.dropFirst(6)), networks), !found.isEmpty {
       return found.flatMap(ready)
     }
@@ -73,6 +84,7 @@ struct Zone {
       tasks += services(named: String(name[..<dot]), networks).flatMap(\.tasks).filter { $0.label.lowercased() == label }
     }
     tasks = tasks.filter { $0.isVisible(in: networks) }
+    if let own = asker.ownAddress, tasks.contains(asker) { return [own] }
     guard let best = tasks.map(\.rank).max() else { return nil }
     return tasks.filter { $0.rank == best }.map(\.address)
   }

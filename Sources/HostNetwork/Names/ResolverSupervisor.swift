@@ -191,12 +191,13 @@ extension ZoneService {
     self.init()
     isRoundRobin = route.record?.isRoundRobin ?? false
     if let record = route.record { (name, virtualIP, networks) = (record.name, record.virtualIP, record.networks) }
-    let backends = Set(route.backends.map(\.id))
+    let backends = Set(route.targets.map(\.id))
     tasks = route.endpoints.map { endpoint in
       let label = endpoint.slot > 0 ? String(endpoint.slot) : endpoint.node.rawValue
       var task = Task(address: endpoint.address, label: label, hostname: endpoint.hostname, networks: endpoint.networks)
       (task.isBackend, task.isInternal) = (backends.contains(endpoint.id), route.confined.contains(endpoint.id) || endpoint.hasOwnDNS)
       task.rank = task.isBackend ? 3 : endpoint.state == .onBridge ? 0 : endpoint.state == .stopping ? 1 : 2
+      if endpoint.isInStack { task.ownAddress = endpoint.address }
       return task
     }
   }

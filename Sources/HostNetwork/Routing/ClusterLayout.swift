@@ -65,6 +65,7 @@ struct ClusterLayout {
           iifname \(mesh) tcp flags & (syn | rst) == syn tcp option maxseg size set rt mtu
           ct state established,related accept
           iifname \(tasks) ip daddr @idle goto refuse
+          iifname \(mesh) ip daddr @idle goto refuse
           ip daddr \(range.virtualIPs) drop
           ct status dnat ct original ip daddr != \(range.virtualIPs) accept
           iifname \(tasks) ip daddr != \(range) ip saddr != @confined accept

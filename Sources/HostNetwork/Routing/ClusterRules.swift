@@ -43,7 +43,7 @@ struct ClusterRules {
       let old = routes[id] ?? ServiceRoute()
       routes[id] = route == ServiceRoute() ? nil : route
       if let virtualIP = old.record?.virtualIP {
-        departed += Set(old.backends.map(\.address)).subtracting(route.backends.map(\.address)).map { (virtualIP, $0) }
+        departed += Set(old.targets.map(\.address)).subtracting(route.targets.map(\.address)).map { (virtualIP, $0) }
       }
       guard fits else { continue }
       count(old, -1)
@@ -63,7 +63,7 @@ struct ClusterRules {
     guard let layout else { return ("", true) }
     let touched = exchange(&touched, with: [:])
     guard exchange(&isWritten, with: true) else {
-      (pickers, missingPickers) = ([], Set(routes.values.map(\.backends.count) + [1]))
+      (pickers, missingPickers) = ([], Set(routes.values.map(\.targets.count) + [1]))
       let chains = takePickers()
       return (removal + layout.table(named: table, links: links) + chains + commands("add", Array(wanted.keys)), false)
     }
@@ -76,7 +76,7 @@ struct ClusterRules {
   private func local(_ endpoints: [TaskEndpoint]) -> [TaskEndpoint] { endpoints.filter { $0.node == node && !$0.hasHostNetwork } }
 
   private mutating func count(_ route: ServiceRoute, _ step: Int) {
-    if step > 0 { missingPickers.insert(route.backends.count) }
+    if step > 0 { missingPickers.insert(route.targets.count) }
     for element in elements(of: route) {
       let before = wanted[element] ?? 0
       if isWritten, touched[element] == nil { touched[element] = before > 0 }
@@ -88,9 +88,9 @@ struct ClusterRules {
     guard let layout else { return [] }
     var elements: [Element] = []
     if let address = route.record?.virtualIP.description {
-      let count = route.backends.count
+      let count = route.targets.count
       elements.append(count == 0 ? Element(set: "idle", key: address) : Element(set: "services", key: address, value: "goto pick\(count)"))
-      elements += route.backends.enumerated().map { Element(set: "backends", key: "\(address) . \($0)", value: "\($1.address)") }
+      elements += route.targets.enumerated().map { Element(set: "backends", key: "\(address) . \($0)", value: "\($1.address)") }
     }
     for endpoint in route.endpoints {
       elements += endpoint.networks.compactMap { layout.set(of: $0) }.map { Element(set: $0, key: "\(endpoint.address)") }
@@ -101,6 +101,7 @@ struct ClusterRules {
         Element(set: "senders", key: address, value: "jump from\(group)"), Element(set: "receivers", key: address, value: "jump to\(group)"),
         Element(set: "hairpins", key: "\(address) . \(address)"),
       ]
+      if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: address)) }
       if route.confined.contains(endpoint.id) { elements.append(Element(set: "confined", key: address)) }
       elements += endpoint.meshPorts.map { Element(set: "open", key: "\(address) . \($0.transport) . \($0.containerPort)") }
     }

@@ -17,6 +17,13 @@ package struct ServiceRoute: Equatable, Sendable {
   package var backends: [TaskEndpoint] = []
   /// The local ones that are in internal networks only.
   package var confined: Set<TaskID> = []
+  /// In a stack, while no task is ready: those that run. Published ports never lead to them.
+  package var fallback: [TaskEndpoint] = []
+  /// The local tasks of a stack that have no container. Connections to them are refused, so that they do not hang.
+  package var absent: Set<TaskID> = []
+
+  /// Where the service's name leads.
+  package var targets: [TaskEndpoint] { fallback.isEmpty ? backends : fallback }
 }
 
 /// The routes that have changed.
@@ -44,6 +51,8 @@ package struct ServiceRouter: Sendable {
   /// This node's own is in here, too.
   private var health: [NodeID: PeerHealth] = [:]
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
+  /// The addresses of the local containers.
+  private var attached: Set<IPv4Address> = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
@@ -76,6 +85,13 @@ package struct ServiceRouter: Sendable {
   /// Puts the services that have mesh ports into the next update.
   package mutating func invalidateMeshPorts() {
     changed.formUnion(byService.filter { $0.value.values.contains { !$0.meshPorts.isEmpty } }.keys)
+  }
+
+  package mutating func setAttached(_ addresses: Set<IPv4Address>) {
+    let differing = exchange(&attached, with: addresses).symmetricDifference(addresses)
+    for endpoint in (byNode[node] ?? [:]).values where endpoint.isInStack && differing.contains(endpoint.address) {
+      changed.insert(endpoint.service)
+    }
   }
 
   package mutating func observe(_ news: [NodeID: PeerHealth]) {
@@ -113,8 +129,19 @@ package struct ServiceRouter: Sendable {
       route.endpoints.filter { $0.node != node && $0.state == .serving },
     ]
     route.backends = choices.first { !$0.isEmpty } ?? []
+    let inStack = reachable.filter(\.isInStack)
+    route.absent = Set(inStack.filter { hasLocalLink($0) && !attached.contains($0.address) }.map(\.id))
+    if route.backends.contains(where: { health[$0.node]?.isSilent != true }) { return route }
+    let candidates = inStack.filter {
+      [.notReady, .serving].contains($0.state) && !$0.isStandby && !route.absent.contains($0.id)
+    }
+    route.fallback = candidates.filter { $0.isRunning || hasLocalLink($0) }
+    // With no manager in reach, a peer's task may have started unreported. If it has not, its node refuses.
+    if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
   }
+
+  private func hasLocalLink(_ endpoint: TaskEndpoint) -> Bool { endpoint.node == node && !endpoint.hasHostNetwork }
 
   private mutating func index(_ record: NetworkRecord, isPresent: Bool) {
     switch record {

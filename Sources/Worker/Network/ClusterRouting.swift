@@ -16,6 +16,8 @@ package actor ClusterRouting {
   private var router: ServiceRouter
   /// The local containers that take connections, with their addresses.
   private var serving: [String: IPv4Address] = [:]
+  /// All local containers, with their addresses.
+  private var attached: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
   private var joined: (range: ClusterRange, blocks: [IPv4Subnet])?
@@ -84,6 +86,7 @@ package actor ClusterRouting {
   /// - Parameter writeRules: writes the node's tables for the first time.
   func restore(_ running: [AdoptedContainer], writeRules: @Sendable () async throws -> Void) async throws {
     let addresses = network.addresses.filter { !network.configuration.subnet.contains($0.value) }
+    attached = addresses.filter { id, _ in running.contains { $0.container.id == id } }
     serving = addresses.filter { id, _ in running.contains { $0.isServing && $0.container.id == id } }
     publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
     if router.range != nil {
@@ -108,13 +111,15 @@ package actor ClusterRouting {
       progress("waiting for a manager to send the cluster network")
       while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
     }
+    attached[container.id] = address
     try await reconcile()
     try await resolver.attach(container.id, address: address, namespace: network.namespacePath(container.id))
   }
 
   /// Lets go of every container for which the answer is false.
   func keep(_ isKept: @escaping @Sendable (String) -> Bool) async {
-    if serving.keys.contains(where: { !isKept($0) }) { work.continuation.yield() }
+    if !(attached.keys.allSatisfy(isKept) && serving.keys.allSatisfy(isKept)) { work.continuation.yield() }
+    attached = attached.filter { isKept($0.key) }
     serving = serving.filter { isKept($0.key) }
     await resolver.keep(isKept)
   }
@@ -181,6 +186,7 @@ package actor ClusterRouting {
     let addresses = Set(serving.values)
     router.observe(seen.health)
     router.setServing(addresses)
+    router.setAttached(Set(attached.values).union(addresses))
     if let update = router.takeUpdate() {
       let inUse = router.inUse
       await resolver.apply(update)
