@@ -35,7 +35,7 @@ struct Zone {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
     let networks = asker?.networks ?? []
-    if let address = Self.reversed(name), range?.contains(address) == true {
+    if let address = Self.reversed(name), range?.contains(address) == true || owner(of: address, networks) != nil {
       guard let owner = owner(of: address, networks) else { return .noSuchName }
       let isWanted = type == DNSQuery.RecordType.pointer || type == DNSQuery.RecordType.any
       return .records(isWanted ? [.pointer("\(owner).\(ClusterResolver.domain)")] : [])
@@ -71,6 +71,7 @@ struct Zone {
         // Replicas that are resolved round-robin find each other by this name.
         return [own] + (service.isRoundRobin ? ready(service).filter { $0 != asker.address } : [])
       }
+      if let fixed = service.fixedAddresses(in: networks).first { return [fixed] }
       return service.isRoundRobin ? ready(service) : [service.virtualIP].compactMap(\.self)
     }
     if !named.isEmpty { return named.flatMap(addresses) }
@@ -99,6 +100,7 @@ struct Zone {
 
   private func owner(of address: IPv4Address, _ networks: [String]) -> String? {
     matches(.address(address)).filter { !$0.name.isEmpty }.compactMap { service in
+      if service.fixedAddresses(in: networks).contains(address) { return service.name }
       if service.virtualIP == address { return service.networks.contains { networks.contains($0.name) } ? service.name : nil }
       return service.tasks.first { $0.address == address && $0.isVisible(in: networks) }.map { "\(service.name).\($0.label)" }
     }.min()
@@ -108,14 +110,20 @@ struct Zone {
 
   private static func keys(of service: ZoneService) -> [Key] {
     let names = [service.name] + service.networks.flatMap(\.aliases) + service.tasks.map(\.hostname)
-    let addresses = [service.virtualIP].compactMap(\.self) + service.tasks.map(\.address)
-    return names.map { .name($0.lowercased()) } + addresses.map(Key.address)
+    let addresses = ([service.virtualIP] + service.networks.map(\.address)).compactMap(\.self)
+    return names.map { .name($0.lowercased()) } + (addresses + service.tasks.map(\.address)).map(Key.address)
   }
 
   /// The address of a name under `in-addr.arpa`.
   private static func reversed(_ name: String) -> IPv4Address? {
     let suffix = ".in-addr.arpa"
     return name.hasSuffix(suffix) ? IPv4Address(name.dropLast(suffix.count)).map { IPv4Address(rawValue: $0.rawValue.byteSwapped) } : nil
+  }
+}
+
+extension ZoneService {
+  fileprivate func fixedAddresses(in others: [String]) -> [IPv4Address] {
+    networks.filter { others.contains($0.name) }.compactMap(\.address)
   }
 }
 

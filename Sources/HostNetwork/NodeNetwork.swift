@@ -37,14 +37,21 @@ package final class NodeNetwork: Sendable {
   }
 
   /// Connects the namespace made before, and returns its address.
-  /// - Parameter wanted: its address in the cluster network; nil puts it on the bridge.
-  package func connect(_ id: String, as wanted: IPv4Address? = nil) async throws -> IPv4Address {
+  /// - Parameters:
+  ///   - wanted: its address in the cluster network; nil puts it on the bridge.
+  ///   - fixed: further addresses of its interface, which work once its `NamespaceRules` are written.
+  package func connect(
+    _ id: String, as wanted: IPv4Address? = nil, fixed: [IPv4Address] = []
+  ) async throws -> IPv4Address {
     let (links, namespace) = (links, namespacePath(id))
     do {
       // A container that the managers gave up on while the node was cut off may still be stopping.
       while let wanted, try !reservations.reserve(wanted, for: id) { try await Task.sleep(for: .milliseconds(100)) }
       let address = try wanted ?? reservations.reserve(in: configuration.subnet, for: id)
-      try await offloaded { try wanted == nil ? links.addBridged(address, to: namespace) : links.addRouted(address, to: namespace) }
+      try await offloaded {
+        if wanted == nil { return try links.addBridged(address, to: namespace) }
+        try links.addRouted(address, fixed: fixed, to: namespace)
+      }
       logger.trace("network.connected", metadata: ["id": "\(id)", "address": "\(address)"])
       return address
     } catch  where !(error is WarrenError || error is CancellationError) {

@@ -18,6 +18,7 @@ extension ManagerAPI {
       }
       let service = try transaction.createService(id: id, spec: spec)
       try transaction.view.refuseStartCycle(of: service)
+      try transaction.view.checkFixedAddresses(of: service)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
       return (service, try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction))
     }
@@ -41,6 +42,7 @@ extension ManagerAPI {
       try transaction.put(new)
       try transaction.followUpdate(ofJob: old, to: new)
       try transaction.view.refuseStartCycle(of: new)
+      try transaction.view.checkFixedAddresses(of: new)
       let previousReplicas = old.spec.mode.replicas
       try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
       let plan = dataPlan(survey, localNode: request.localNodeID)
@@ -75,6 +77,7 @@ extension ManagerAPI {
         let previous = service.spec.task
         try service.rollBack(to: revision == 0 ? nil : revision, because: "rolled back by hand", at: store.now())
         try transaction.bindNetworks(of: service.spec.task, service: service.id, previous: previous)
+        try transaction.view.checkFixedAddresses(of: service)
         service.spec.task = try transaction.bindSecrets(of: service.spec.task, previous: previous)
       }
       try transaction.put(service)

@@ -16,7 +16,7 @@ struct TaskLinks: Sendable {
   let configuration: NetworkConfiguration
   private var names: LinkNames { configuration.links }
 
-  func addRouted(_ address: IPv4Address, to namespace: String) throws {
+  func addRouted(_ address: IPv4Address, fixed: [IPv4Address], to namespace: String) throws {
     let (node, name) = (try RoutingSocket(), names.task(address))
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
     try node.add(LinkAddress(address: gateway), to: try bridge(node))
@@ -28,7 +28,8 @@ struct TaskLinks: Sendable {
     try node.add(.init(destination: IPv4Subnet(address: address, prefixLength: 32), link: try node.bringUp(name), source: gateway))
     let container = try RoutingSocket(in: namespace)
     let link = try container.bringUp("eth0")
-    try container.add(LinkAddress(address: address), to: link)
+    // Programs and the kernel take the first for the container's own.
+    for address in fixed + [address] { try container.add(LinkAddress(address: address), to: link) }
     try container.addPermanentNeighbour(gateway, hardwareAddress: Self.gatewayHardwareAddress, link: link)
     try container.add(Self.defaultRoute(link, via: gateway))
   }

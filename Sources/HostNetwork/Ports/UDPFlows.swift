@@ -7,10 +7,14 @@ package enum UDPFlows {
   /// Flows that were led to a container that is gone, or has left its published ports.
   package static func forget(to address: String) async { await delete(["--reply-src", address]) }
 
-  /// Flows that a virtual IP led to backends that have left it.
+  /// Flows that a virtual IP or a fixed address led to backends that have left it.
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
     // One call for all virtual IPs moves healthy flows too, but each call walks the kernel's whole table.
-    guard departed.count <= 16 else { return await delete(["--orig-dst", "\(all)"]) }
+    var departed = departed
+    if departed.count(where: { all.contains($0.virtualIP) }) > 16 {
+      await delete(["--orig-dst", "\(all)"])
+      departed.removeAll { all.contains($0.virtualIP) }
+    }
     for (virtualIP, backend) in departed { await delete(["--orig-dst", "\(virtualIP)", "--reply-src", "\(backend)"]) }
   }
 

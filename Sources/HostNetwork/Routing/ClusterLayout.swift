@@ -7,10 +7,13 @@ struct ClusterLayout {
   let blocks: [IPv4Subnet]
   /// The combinations of networks that local tasks are in. Each has a chain for each direction.
   let groups: [[String]]
+  /// The networks in which a service has a fixed address. Each has a map for each direction.
+  let translated: Set<String>
   /// Sets are numbered, so that no name from a user gets into a rule.
   private let sets: [String: Int]
 
-  init(range: ClusterRange, blocks: [IPv4Subnet], groups: Set<[String]>) {
+  init(range: ClusterRange, blocks: [IPv4Subnet], groups: Set<[String]>, translated: Set<String>) {
+    self.translated = translated
     (self.range, self.blocks, self.groups) = (range, blocks, groups.sorted { $0.lexicographicallyPrecedes($1) })
     sets = Dictionary(uniqueKeysWithValues: Set(groups.joined()).sorted().enumerated().map { ($1, $0) })
   }
@@ -28,6 +31,10 @@ struct ClusterLayout {
       let rules = { (field: String) in networks.compactMap(set).map { "ip \(field) @\($0) accept; " }.joined() }
       return "  chain from\(number) { \(rules("daddr"))}\n  chain to\(number) { \(rules("saddr"))}\n"
     }.joined()
+    let translations = translated.compactMap(set).sorted()
+    let maps = translations.flatMap { ["\($0)_destinations", "\($0)_sources"] }
+    let destinations = translations.map { "ip saddr @\($0) dnat to ip daddr map @\($0)_destinations; " }
+    let sources = translations.map { "ip daddr @\($0) snat to ip saddr map @\($0)_sources; " }
     return """
       table ip \(name) {
         map services { type ipv4_addr : verdict; }
@@ -39,6 +46,9 @@ struct ClusterLayout {
         set hairpins { type ipv4_addr . ipv4_addr; }
         set open { type ipv4_addr . inet_proto . inet_service; }
       \(members)\(checks)  chain refuse { meta l4proto tcp reject with tcp reset; reject; }
+        \(maps.map { "map \($0) { type ipv4_addr : ipv4_addr; }; " }.joined())
+        chain to_fixed { \(destinations.joined())}
+        chain from_fixed { \(sources.joined())}
         chain guard {
           type filter hook prerouting priority -300; policy accept;
           iifname \(tasks) fib saddr . iif oif missing drop
@@ -49,6 +59,7 @@ struct ClusterLayout {
         chain prerouting {
           type nat hook prerouting priority -100; policy accept;
           iifname \(tasks) ip daddr vmap @services
+          iifname \(tasks) jump to_fixed
         }
         chain output {
           type nat hook output priority -100; policy accept;
@@ -85,6 +96,7 @@ struct ClusterLayout {
         chain postrouting {
           type nat hook postrouting priority 100; policy accept;
           ip saddr . ip daddr @hairpins snat to \(node)
+          oifname \(tasks) jump from_fixed
           oifname \(tasks) ip saddr 127.0.0.0/8 snat to \(node)
           oifname \(mesh) ct status dnat ip saddr != \(own) snat to \(node)
           ip saddr \(own) ip daddr != \(range) masquerade

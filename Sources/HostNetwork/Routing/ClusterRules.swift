@@ -16,6 +16,9 @@ struct ClusterRules {
   private var layout: ClusterLayout?
   private var node: NodeID?
   private var routes: [ServiceID: ServiceRoute] = [:]
+  /// Those of them that have fixed addresses.
+  private var fixedRoutes: [ServiceID: ServiceRoute] = [:]
+  private var fixed = FixedAddresses()
   /// How many routes want each element: tasks with the host's network share their address.
   private var wanted: [Element: Int] = [:]
   /// The elements that were touched since the last script, and whether the kernel has them.
@@ -33,12 +36,20 @@ struct ClusterRules {
   /// The next script replaces the table.
   mutating func invalidate() { isWritten = false }
 
-  /// - Returns: the backends that have left a virtual IP.
+  /// - Returns: the backends that have left a virtual IP or a fixed address.
   mutating func apply(_ update: RoutingUpdate) -> [(virtualIP: IPv4Address, backend: IPv4Address)] {
     node = update.node
     let groups = Set(update.routes.values.flatMap { local($0.endpoints).map(\.networks) })
-    let fits = layout.map { $0.range == update.range && $0.blocks == update.blocks && groups.isSubset(of: $0.groups) } ?? false
+    for (id, route) in update.routes { fixedRoutes[id] = route.fixedAddresses.isEmpty ? nil : route }
+    let oldFixed = exchange(&fixed, with: FixedAddresses(fixedRoutes))
+    let fits =
+      layout?.range == update.range && layout?.blocks == update.blocks && layout?.translated == fixed.networks
+      && groups.isSubset(of: layout?.groups ?? [])
     var departed: [(virtualIP: IPv4Address, backend: IPv4Address)] = []
+    for (key, target) in fixed.destinations where oldFixed.destinations[key] != target {
+      // A flow that began before the address was known is not translated.
+      departed.append((key.address, oldFixed.destinations[key] ?? key.address))
+    }
     for (id, route) in update.routes {
       let old = routes[id] ?? ServiceRoute()
       routes[id] = route == ServiceRoute() ? nil : route
@@ -49,12 +60,15 @@ struct ClusterRules {
       count(old, -1)
       count(route, 1)
     }
-    if !fits {
+    if fits {
+      count(elements(of: oldFixed), -1)
+    } else {
       let all = Set(routes.values.flatMap { local($0.endpoints).map(\.networks) })
-      layout = ClusterLayout(range: update.range, blocks: update.blocks, groups: all)
+      layout = ClusterLayout(range: update.range, blocks: update.blocks, groups: all, translated: fixed.networks)
       (wanted, isWritten) = ([:], false)
       for route in routes.values { count(route, 1) }
     }
+    count(elements(of: fixed), 1)
     return departed
   }
 
@@ -77,10 +91,22 @@ struct ClusterRules {
 
   private mutating func count(_ route: ServiceRoute, _ step: Int) {
     if step > 0 { missingPickers.insert(route.targets.count) }
-    for element in elements(of: route) {
+    count(elements(of: route), step)
+  }
+
+  private mutating func count(_ elements: [Element], _ step: Int) {
+    for element in elements {
       let before = wanted[element] ?? 0
       if isWritten, touched[element] == nil { touched[element] = before > 0 }
       wanted[element] = before + step > 0 ? before + step : nil
+    }
+  }
+
+  private func elements(of fixed: FixedAddresses) -> [Element] {
+    ["destinations": fixed.destinations, "sources": fixed.sources].flatMap { name, map in
+      map.compactMap { key, value in
+        layout?.set(of: key.network).map { Element(set: "\($0)_\(name)", key: "\(key.address)", value: "\(value)") }
+      }
     }
   }
 

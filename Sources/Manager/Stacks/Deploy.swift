@@ -115,6 +115,7 @@ package struct Deploy: Sendable {
     }
     for service in outcome.services.compactMap(transaction.view.service) {
       try transaction.view.refuseStartCycle(of: service)
+      try transaction.view.checkFixedAddresses(of: service)
     }
     for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
     guard isStored else { return outcome }

@@ -23,6 +23,7 @@ struct NameFiles: Sendable {
   }
 
   func writeHosts(for container: TaskContainer, hostname: String, address: String?) throws {
+    let address = container.task.spec.fixedAddresses.first?.description ?? address
     let files = HostFiles(hostname: hostname, address: address, resolver: "")
     try customized(files, for: container).writeHosts(to: directories.path(container.id))
   }

@@ -174,8 +174,10 @@ package struct NetworkReconciler: NodeReconciler {
     if task.address == nil, task.spec.needsClusterNetwork {
       throw WarrenError(.resourceExhausted, "task \(task.displayName) has no address; the cluster's range is full; remove a node or some tasks")
     }
-    let address = try await network.connect(container.id, as: task.address)
-    if task.address != nil { try await cluster?.attach(container, at: address, progress: progress) }
+    let address = try await network.connect(container.id, as: task.address, fixed: task.spec.fixedAddresses)
+    if task.address == nil { return address }
+    try await NamespaceRules(address: address, spec: task.spec).write(in: network.namespacePath(container.id))
+    try await cluster?.attach(container, at: address, progress: progress)
     return address
   }
 

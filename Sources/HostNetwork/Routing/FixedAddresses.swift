@@ -1,0 +1,40 @@
+import ClusterModel
+
+/// How a node translates the fixed addresses of services. Pure.
+///
+/// A fixed address is never routed. The sender's node replaces it with the task's address from the cluster's range, and
+/// the receiver's node puts it back as the source. So it moves with its task, and only the task's networks see it.
+struct FixedAddresses: Equatable {
+  struct Key: Hashable {
+    /// The translation holds for the members of this network.
+    var network: String
+    var address: IPv4Address
+  }
+
+  /// From a fixed address to the task that has it.
+  private(set) var destinations: [Key: IPv4Address] = [:]
+  /// From a task to its fixed address.
+  private(set) var sources: [Key: IPv4Address] = [:]
+
+  var networks: Set<String> { Set(destinations.keys.map(\.network)) }
+
+  /// Two services may claim one address, as after an automatic rollback. The same one wins on every node.
+  init(_ routes: [ServiceID: ServiceRoute] = [:]) {
+    for (_, route) in routes.sorted(by: { $0.key < $1.key }) {
+      guard let record = route.record else { continue }
+      let tasks = route.endpoints.filter { !$0.hasHostNetwork }
+      // Without a task the virtual IP refuses the connection, which would otherwise take the node's default route.
+      let target = (route.targets.first ?? tasks.first { $0.state != .stopping })?.address ?? record.virtualIP
+      for network in record.networks {
+        // A program advertises the address that it sees on its interface in all of its networks.
+        for address in route.fixedAddresses { destinations[Key(network: network.name, address: address)] = target }
+        guard let address = network.address else { continue }
+        for task in tasks { sources[Key(network: network.name, address: task.address)] = address }
+      }
+    }
+  }
+}
+
+extension ServiceRoute {
+  var fixedAddresses: [IPv4Address] { record?.networks.compactMap(\.address) ?? [] }
+}
