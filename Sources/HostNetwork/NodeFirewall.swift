@@ -34,8 +34,9 @@ package actor NodeFirewall {
 
   /// Leads the ports to the task unless another has one of them. Returns whether it did.
   package func publishFirst(_ id: String, address: String, ports: [PublishedPort]) async throws -> Bool {
-    let taken = targets.flatMap(\.ports)
-    guard !ports.contains(where: { port in taken.contains { $0.conflicts(with: port) } }) else { return false }
+    if ports.isEmpty { return true }
+    let taken = PortIndex(targets.flatMap(\.ports))
+    guard ports.allSatisfy({ taken.conflict(with: $0) == nil }) else { return false }
     try await publish(id, address: address, ports: ports)
     return true
   }
@@ -51,7 +52,7 @@ package actor NodeFirewall {
       throw error
     }
     logger.trace("network.published", metadata: ["id": "\(id)"])
-    for port in udpPorts.subtracting(known) { await UDPFlows.forget(onPort: port) }
+    await UDPFlows.forget(onPorts: udpPorts.subtracting(known))
   }
 
   /// Takes the task out of its published ports; connections it has stay. False when it was in none.
@@ -69,14 +70,17 @@ package actor NodeFirewall {
   /// Makes the cluster network's rules those of this update.
   /// - Parameter isDeferred: leaves the writing to `restore`, before which the published ports are not known.
   package func apply(_ update: RoutingUpdate, isDeferred: Bool = false) async throws {
-    let (known, before) = (udpPorts, remote)
+    let before = remote
     let departed = cluster.apply(update)
     for (id, route) in update.routes { remote[id] = remoteTargets(of: route, node: update.node, known: before[id] ?? []) }
     if isDeferred { return }
     try await write(ports: remote != before)
-    for port in udpPorts.subtracting(known) { await UDPFlows.forget(onPort: port) }
-    let gone = Set(before.values.joined()).subtracting(remote.values.joined())
-    for task in gone where task.ports.contains(where: { $0.transport == .udp }) { await UDPFlows.forget(to: task.address) }
+    if remote != before {
+      let known = Self.udpPorts(of: Array(published.values) + before.values.joined())
+      await UDPFlows.forget(onPorts: udpPorts.subtracting(known))
+      let gone = Set(before.values.joined()).subtracting(remote.values.joined())
+      for task in gone where !Self.udpPorts(of: [task]).isEmpty { await UDPFlows.forget(to: task.address) }
+    }
     await UDPFlows.forget(departed, of: update.range.virtualIPs)
   }
 
@@ -88,9 +92,11 @@ package actor NodeFirewall {
   private func remoteTargets(of route: ServiceRoute, node: NodeID, known: [PublishedTask]) -> [PublishedTask]? {
     let backends = route.backends.filter { $0.node != node && !$0.meshPorts.isEmpty }
     var open = Set(known.flatMap(\.ports))
-    for port in Set(backends.flatMap(\.meshPorts)).subtracting(open) {
+    let added = Set(backends.flatMap(\.meshPorts)).subtracting(open)
+    let listened = Set(added.isEmpty ? [] : HostPorts.listening().map(\.port))
+    for port in added {
       // The rules would silently take that program's connections.
-      if let holder = HostPorts.holder(of: port) {
+      if listened.contains(port.hostPort), let holder = HostPorts.holder(of: port) {
         logger.warning("network.mesh-port-taken", metadata: ["port": "\(port.displayText)", "by": "\(holder)"])
       } else {
         open.insert(port)
@@ -102,14 +108,18 @@ package actor NodeFirewall {
   /// A mesh port leads to other nodes only when no task here serves it: a local task sees the client's address.
   private var targets: [PublishedTask] {
     let local = published.sorted { $0.key < $1.key }.map(\.value)
-    let served = local.flatMap(\.ports)
+    let served = PortIndex(remote.isEmpty ? [] : local.flatMap(\.ports))
     return local
       + remote.values.joined().map { task in
-        PublishedTask(address: task.address, ports: task.ports.filter { !served.contains(where: $0.conflicts) })
+        PublishedTask(address: task.address, ports: task.ports.filter { served.conflict(with: $0) == nil })
       }
   }
 
-  private var udpPorts: Set<UInt16> { Set(targets.flatMap(\.ports).filter { $0.transport == .udp }.map(\.hostPort)) }
+  private var udpPorts: Set<UInt16> { Self.udpPorts(of: targets) }
+
+  private static func udpPorts(of tasks: [PublishedTask]) -> Set<UInt16> {
+    Set(tasks.flatMap(\.ports).filter { $0.transport == .udp }.map(\.hostPort))
+  }
 
   func restore(published tasks: [String: PublishedTask]) async throws {
     (published, isRemoved) = (tasks.filter { !$0.value.ports.isEmpty }, false)
@@ -132,7 +142,8 @@ package actor NodeFirewall {
   ///
   /// Only after `restore`: before that it is not known what is published.
   package func reopen() async throws {
-    guard !isStale, forwarding.isOn, try await Tool.run("nft", ["list", "table", "ip", configuration.table]).succeeded else {
+    let listing = ["list", "chain", "ip", configuration.table, "forward"]
+    guard !isStale, forwarding.isOn, try await Tool.run("nft", listing).succeeded else {
       isStale = true
       return try await rewrite()
     }

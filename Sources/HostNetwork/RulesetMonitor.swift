@@ -30,6 +30,9 @@ struct RulesetMonitor {
       close(netlink)
       return nil
     }
+    // A range of ports is thousands of notifications. After an overflow, the rest of an own transaction looks foreign.
+    var size: Int32 = 16 << 20
+    setsockopt(netlink, SOL_SOCKET, SO_RCVBUFFORCE, &size, 4)
     let (events, sink) = AsyncStream.makeStream(of: Event.self)
     var ends: [Int32] = [-1, -1]
     socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends)

@@ -87,10 +87,7 @@ package struct PortRules: Sendable {
     var port: UInt16
   }
 
-  /// Two rules per listening address, most specific address first.
-  ///
-  /// The second is for a packet that is in the rules at the moment when they are replaced: it goes on through the old ones, finds their map
-  /// empty, and its connection would be refused.
+  /// The most specific listening address comes first.
   private func publishRules(_ tasks: [PublishedTask]) -> [String] {
     var targets: [Listener: [(address: String, port: UInt16)]] = [:]
     for task in tasks {
@@ -102,13 +99,54 @@ package struct PortRules: Sendable {
     let order = targets.keys.sorted {
       ($0.ip.isEmpty ? 1 : 0, $0.ip, $0.transport.rawValue, $0.port) < ($1.ip.isEmpty ? 1 : 0, $1.ip, $1.transport.rawValue, $1.port)
     }
-    return order.flatMap { listener in
-      let protocolName = listener.transport == .tcp ? "tcp" : "udp"
-      let address = listener.ip.isEmpty ? "" : "ip daddr \(listener.ip) "
-      let rule = "\(address)\(protocolName) dport \(listener.port) dnat ip to"
+    var runs: [Run] = []
+    for listener in order {
       let choices = (targets[listener] ?? []).sorted(by: <)
-      let map = choices.enumerated().map { "\($0) : \($1.address) . \($1.port)" }.joined(separator: ", ")
-      return ["\(rule) numgen inc mod \(choices.count) map { \(map) }"] + choices.prefix(1).map { "\(rule) \($0.address):\($0.port)" }
+      let addresses = choices.map(\.address)
+      if runs.last?.isContinued(by: listener, to: addresses) != true {
+        runs.append(Run(first: listener, addresses: addresses))
+      }
+      runs[runs.count - 1].containerPorts.append(choices.map(\.port))
+    }
+    return runs.flatMap { $0.containerPorts.count > 16 ? $0.rangeRules : $0.singleRules }
+  }
+
+  /// Consecutive host ports that lead to the same tasks.
+  private struct Run {
+    let first: Listener
+    let addresses: [String]
+    /// For each host port, the port at each address.
+    var containerPorts: [[UInt16]] = []
+
+    private var hostPorts: Range<Int> { Int(first.port)..<Int(first.port) + containerPorts.count }
+    private var match: String { (first.ip.isEmpty ? "" : "ip daddr \(first.ip) ") + "\(first.transport) dport" }
+
+    func isContinued(by next: Listener, to others: [String]) -> Bool {
+      next.ip == first.ip && next.transport == first.transport && next.port == hostPorts.upperBound
+        && others == addresses
+    }
+
+    /// Two rules for each port. The second is for a packet that is in the rules at the moment when they are replaced:
+    /// it goes on through the old ones, finds their map empty, and its connection would be refused.
+    var singleRules: [String] {
+      zip(hostPorts, containerPorts).flatMap { hostPort, ports in
+        let rule = "\(match) \(hostPort) dnat ip to"
+        let map = addresses.indices.map { "\($0) : \(addresses[$0]) . \(ports[$0])" }.joined(separator: ", ")
+        return ["\(rule) numgen inc mod \(addresses.count) map { \(map) }", "\(rule) \(addresses[0]):\(ports[0])"]
+      }
+    }
+
+    /// One rule for each task, because nftables loads thousands of maps in quadratic time. Of three tasks the first
+    /// takes every third connection, and the second every other of the rest.
+    var rangeRules: [String] {
+      addresses.enumerated().map { index, address in
+        let turn = index < addresses.count - 1 ? "numgen inc mod \(addresses.count - index) 0 " : ""
+        let rule = "\(match) \(first.port)-\(hostPorts.upperBound - 1) \(turn)dnat ip to \(address)"
+        let ports = containerPorts.map { Int($0[index]) }
+        if ports.elementsEqual(hostPorts) { return rule }
+        let map = zip(hostPorts, ports).map { "\($0) : \($1)" }.joined(separator: ", ")
+        return "\(rule) : \(first.transport) dport map { \(map) }"
+      }
     }
   }
 }

@@ -19,7 +19,14 @@ package enum UDPFlows {
   }
 
   /// Flows that began before anything was published on their port.
-  static func forget(onPort port: UInt16) async { await delete(["--orig-port-dst", "\(port)"]) }
+  static func forget(onPorts ports: Set<UInt16>) async {
+    if ports.count <= 16 {
+      for port in ports { await delete(["--orig-port-dst", "\(port)"]) }
+    } else {
+      // conntrack takes no range of ports. These are the flows that end at the node itself: they lose no translation.
+      for address in HostAddress.all() { await delete(["--orig-dst", address, "--reply-src", address]) }
+    }
+  }
 
   // It exits with 1 when there was nothing to delete.
   private static func delete(_ filter: [String]) async { _ = try? await Tool.run("conntrack", ["-D", "-p", "udp"] + filter) }

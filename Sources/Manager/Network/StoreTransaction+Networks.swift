@@ -25,8 +25,12 @@ extension StoreTransaction {
       network.bindings += 1
       try put(network)
     }
-    for port in template.ports where previous?.ports.contains(port) != true {
-      guard let holder = view.holder(of: port, other: service) else { continue }
+    let kept = Set(previous?.ports ?? [])
+    let added = template.ports.filter { !kept.contains($0) }
+    if added.isEmpty { return }
+    let published = PortIndex(view.services.filter { $0.id != service }.flatMap(\.spec.task.ports))
+    for port in added {
+      guard let holder = view.holder(of: port, other: service, published: published) else { continue }
       throw WarrenError(.alreadyExists, "port \(port.displayText) is taken by \(holder); nothing was changed; publish another port")
     }
   }
@@ -75,10 +79,12 @@ extension StoreView {
 
   /// A mesh port is open on every node, so it conflicts with every other use of its number. Other ports conflict with
   /// each other only on one node, which the scheduler sees to.
-  fileprivate func holder(of port: PublishedPort, other id: ServiceID) -> String? {
+  fileprivate func holder(of port: PublishedPort, other id: ServiceID, published: PortIndex) -> String? {
     if let other = service(withMeshPort: port), other.id != id { return "service \(other.spec.name), on every node" }
     guard port.isMesh else { return nil }
-    if let other = services.first(where: { $0.id != id && $0.spec.task.ports.contains(where: port.conflicts) }) {
+    if let taken = published.conflict(with: port),
+      let other = services.first(where: { $0.id != id && $0.spec.task.ports.contains(taken) })
+    {
       return "service \(other.spec.name)"
     }
     return nodes.first { $0.listens(on: port) }.map { "Warren itself on node \($0.id)" }

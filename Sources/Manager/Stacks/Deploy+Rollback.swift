@@ -90,11 +90,9 @@ extension Deploy {
   /// A port that a manager had chosen may have gone to another service since. It is then chosen anew.
   private static func releasingTakenPorts(of spec: ServiceSpec, in view: StoreView) -> ServiceSpec {
     var spec = spec
+    let taken = PortIndex(view.services.filter { $0.spec.name != spec.name }.flatMap(\.spec.task.ports))
     for (index, port) in spec.task.ports.enumerated() where port.isAssigned {
-      let isTaken = view.services.contains {
-        $0.spec.name != spec.name && $0.spec.task.ports.contains(where: port.conflicts)
-      }
-      if isTaken { spec.task.ports[index].hostPort = 0 }
+      if taken.conflict(with: port) != nil { spec.task.ports[index].hostPort = 0 }
     }
     return spec
   }
