@@ -20,22 +20,30 @@ package enum HostRoutes {
   static func check(_ configuration: NetworkConfiguration, ignoring: Set<String>, table: String) throws {
     for route in parse(table) where !configuration.links.owns(route.interface) && !ignoring.contains(route.interface) {
       guard route.subnet.prefixLength > 0, route.subnet.overlaps(configuration.subnet) else { continue }
+      let isNextPodmans = configuration.subnet.neighbour.description == "10.88.0.0/16"
+      let example = isNextPodmans ? "192.168.240.0/24" : configuration.subnet.neighbour.description
       let owner = route.interface.contains("podman") ? " (podman's network has the same addresses by default)" : ""
       throw WarrenError(
         .failedPrecondition,
         "The container subnet \(configuration.subnet) overlaps \(route.subnet), which this machine reaches over \(route.interface)\(owner); "
-          + "choose another with --cni-subnet, for example \(configuration.subnet.neighbour)")
+          + "choose another with --cni-subnet, for example \(example)")
     }
   }
 
   /// The subnets that a cluster's range must avoid on this machine, the largest first: its routes, its addresses, and the
   /// bridge's subnet.
   package static func occupied(beside configuration: NetworkConfiguration) -> [IPv4Subnet] {
-    let routes = parse(table()).filter { !configuration.links.owns($0.interface) }.map(\.subnet)
+    let routes = subnets(besideBridge: configuration.bridge)
     let addresses = HostAddress.interfaces().filter { !configuration.links.owns($0.name) }.compactMap(\.ipv4?.subnet)
     // What is larger than a /8 stands in for a default route, as VPNs install them.
     return Set(routes + addresses + [configuration.subnet]).filter { $0.prefixLength >= 8 && $0.network.bytes[0] != 127 }
       .sorted { ($0.prefixLength, $0.network) < ($1.prefixLength, $1.network) }
+  }
+
+  /// What this machine routes over other links than those of the daemon with this bridge.
+  package static func subnets(besideBridge bridge: String) -> [IPv4Subnet] {
+    let links = LinkNames(bridge: bridge)
+    return parse(table()).filter { !links.owns($0.interface) && $0.subnet.prefixLength > 0 }.map(\.subnet)
   }
 
   /// The largest packet that leaves this machine whole: that of the link its default route takes. Nil without one.

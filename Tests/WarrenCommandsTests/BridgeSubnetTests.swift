@@ -1,0 +1,28 @@
+import ClusterModel
+import Testing
+
+@testable import NodeDaemon
+
+@Suite struct BridgeSubnetTests {
+  @Test(arguments: [
+    ("10.88.0.0/16", "10.87.0.0/16"), ("10.87.3.0/24", "10.86.0.0/16"), ("10.80.0.0/13", "10.71.0.0/16"),
+    ("10.0.0.0/8", "10.87.0.0/16"),
+  ])
+  func aNewNodeTakesTheFirstFreeSubnet(used: String, expected: String) throws {
+    var settings = DaemonSettings.empty
+    settings.chooseSubnet(avoiding: [try IPv4Subnet(used)])
+    #expect(settings.subnet == expected)
+  }
+
+  @Test func theOptionWins() {
+    var settings = DaemonSettings.empty
+    settings.subnet = "10.99.0.0/24"
+    settings.chooseSubnet(avoiding: [])
+    #expect(settings.subnet == "10.99.0.0/24")
+  }
+
+  @Test func anOlderNodeKeepsItsSubnet() throws {
+    let configuration = try DaemonConfiguration(nodeID: "n", dataDirectory: "/data", settings: .empty, hostname: "n")
+    #expect(configuration.subnet == "10.88.0.0/16")
+  }
+}
