@@ -66,4 +66,37 @@ import Testing
     zone.set("a", to: nil)
     for name in ["app", "api.example.com", "app-1"] { #expect(ask(name, from: 6) == .forward) }
   }
+
+  private static var stackService: ZoneService {
+    let networks = [NetworkAttachment(name: "front", aliases: ["web"]), NetworkAttachment(name: "back")]
+    var web = service("shop_web", 103, in: networks, tasks: [(7, "1", 2), (8, "1", 3)])
+    for index in web.tasks.indices { web.tasks[index].ownAddress = web.tasks[index].address }
+    return web
+  }
+
+  @Test(arguments: ["web", "shop_web", "web.warren.internal", "shop_web-1", "web.1"])
+  mutating func aStacksTaskResolvesItsOwnNamesToItself(_ name: String) {
+    zone.set("w", to: Self.stackService)
+    #expect(ask(name, from: 7) == only(7))
+    #expect(ask("web", from: 6) == only(103))
+    #expect(ask("app", from: 2) == only(100), "outside a stack the name stays the virtual IP")
+  }
+
+  @Test mutating func roundRobinReplicasSeeThemselvesFirst() {
+    var web = Self.stackService
+    web.isRoundRobin = true
+    zone.set("w", to: web)
+    for _ in 0..<20 { #expect(ask("web", from: 7) == .records([.address(Self.address(7)), .address(Self.address(8))])) }
+  }
+
+  @Test mutating func aFixedAddressIsTheAnswerInItsNetwork() {
+    let fixed = IPv4Address(bytes: [172, 28, 0, 2])
+    var web = Self.stackService
+    web.networks[0].address = fixed
+    zone.set("w", to: web)
+    #expect(ask("shop_web", from: 6) == .records([.address(fixed)]))
+    #expect(ask("shop_web", from: 5) == only(103))
+    #expect(ask("2.0.28.172.in-addr.arpa", type: 12, from: 6) == .records([.pointer("shop_web.warren.internal")]))
+    #expect(ask("2.0.28.172.in-addr.arpa", type: 12, from: 5) == .blocked)
+  }
 }

@@ -60,4 +60,21 @@ import Testing
     #expect(script.contains("iifname != { \"warren0\", \"lo\" } ip saddr 10.88.0.0/16 drop"))
     #expect(script.contains("    ip daddr 127.0.0.0/8 return\n    fib daddr type local jump publish\n"), "what is published on 127.0.0.1 stays there")
   }
+
+  @Test func aRangeIsOneRuleForEachTask() {
+    let ports = (55536...UInt16.max).map { PublishedPort(hostPort: $0, containerPort: $0, transport: .udp) }
+    let script = rules.script(publishing: ["10.88.0.2", "10.88.0.3"].map { PublishedTask(address: $0, ports: ports) })
+    #expect(
+      script.split(separator: "\n").filter { $0.contains("dport") } == [
+        "    udp dport 55536-65535 numgen inc mod 2 0 dnat ip to 10.88.0.2",
+        "    udp dport 55536-65535 dnat ip to 10.88.0.3",
+      ])
+  }
+
+  @Test func aShiftedRangeMapsEachPortAndEndsAtAGap() {
+    let ports = ([UInt16](2000..<2100) + [2101]).map { PublishedPort(hostPort: $0, containerPort: $0 + 5) }
+    let script = rules.script(publishing: [PublishedTask(address: "10.88.0.2", ports: ports)])
+    #expect(script.contains("tcp dport 2000-2099 dnat ip to 10.88.0.2 : tcp dport map { 2000 : 2005, 2001 : 2006, "))
+    #expect(script.contains("tcp dport 2101 dnat ip to 10.88.0.2:2106"))
+  }
 }

@@ -96,7 +96,8 @@ import Testing
       let pick = { (count: Int) in Int.random(in: 0..<count, using: &random) }
       // The last byte 1 is the host's network.
       let task = Self.task(on: pick(3), 1 + pick(4), pick(2) == 0 ? .serving : .notReady, of: pick(3), in: "net\(pick(2))")
-      let record = pick(4) == 0 ? Self.service(pick(3)) : task
+      let service = Self.service(pick(3), at: pick(2) == 0 ? nil : Self.fixed, in: "net\(pick(2))")
+      let record = pick(4) == 0 ? service : task
       router.apply(pick(3) == 0 ? Changes(removed: [record.id]) : Changes(updated: [record]))
       _ = rules.apply(router.takeUpdate()!)
       if pick(2) == 0 { play(rules.takeScript().text, to: &kernel) }
@@ -115,5 +116,65 @@ import Testing
     let packet = ProbePacket(sequence: 513, probe: probe, size: 200)
     #expect(ProbePacket(packet.bytes[...]) == packet)
     for bytes in Fuzzer(corpus: [packet.bytes]) { #expect(ProbePacket(bytes[...]).map { $0.size == bytes.count + 20 } ?? true) }
+  }
+
+  private static func stackTask(on node: Int, _ change: (inout TaskEndpoint) -> Void = { _ in }) -> NetworkRecord {
+    var task = TaskEndpoint(id: TaskID("t\(node)"), service: "s0", node: NodeID("n\(node)"), address: address(node))
+    task.isInStack = true
+    change(&task)
+    return .endpoint(task)
+  }
+
+  private mutating func targets(after records: NetworkRecord...) -> [IPv4Address]? {
+    router.apply(Changes(updated: records))
+    return router.takeUpdate()?.routes["s0"]?.targets.map(\.address)
+  }
+
+  @Test mutating func aStacksNameLeadsToRunningTasksUntilOneIsReady() {
+    #expect(targets(after: Self.task(on: 1, 9, .notReady)) == [], "outside a stack")
+    #expect(targets(after: Self.stackTask(on: 1)) == [Self.address(1)], "it may run unreported")
+    #expect(targets(after: Self.stackTask(on: 2) { $0.isRunning = true }) == [Self.address(2)])
+    #expect(targets(after: Self.stackTask(on: 1) { $0.state = .serving }) == [Self.address(1)])
+    router.observe(["n1": PeerHealth(isSilent: true)])
+    #expect(targets() == [Self.address(2)], "a running task is better than a ready one on a dead node")
+  }
+
+  @Test mutating func standbyAndStoppingTasksAreNoFallback() {
+    let standby = Self.stackTask(on: 1) { $0.isStandby = true }
+    #expect(targets(after: standby, Self.stackTask(on: 2) { $0.state = .stopping }) == [])
+  }
+
+  @Test mutating func aLocalTaskIsAFallbackWhileItHasAContainer() throws {
+    #expect(targets(after: Self.stackTask(on: 0) { $0.isRunning = true }) == [])
+    router.setAttached([Self.address(0)])
+    let route = router.takeUpdate()?.routes["s0"]
+    #expect(route?.targets.map(\.address) == [Self.address(0)])
+    #expect(route?.backends == [], "published ports wait for health")
+    router.setAttached([])
+    #expect(router.takeUpdate()?.routes["s0"]?.absent == ["t0"])
+  }
+
+  private static let fixed = IPv4Address(bytes: [172, 28, 0, 2])
+
+  private static func service(_ number: Int, at address: IPv4Address?, in network: String) -> NetworkRecord {
+    let networks = [NetworkAttachment(name: network, address: address)]
+    let virtualIP = range.virtualIPs[number + 1]
+    return .service(ServiceRecord(id: ServiceID("s\(number)"), name: "s", virtualIP: virtualIP, networks: networks))
+  }
+
+  @Test mutating func aFixedAddressFollowsItsTask() {
+    var rules = ClusterRules(Self.configuration)
+    router.apply(Changes(updated: [Self.service(0, at: Self.fixed, in: "default"), Self.task(on: 0, of: 1)]))
+    _ = rules.apply(router.takeUpdate()!)
+    #expect(rules.takeScript().text.contains("net0_destinations { 172.28.0.2 : 10.79.0.1 }"), "refused without a task")
+    router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2, 2, .notReady)]))
+    _ = rules.apply(router.takeUpdate()!)
+    let script = rules.takeScript().text
+    #expect(script.contains("net0_destinations { 172.28.0.2 : 10.72.2.2 }"))
+    #expect(script.contains("net0_sources { 10.72.2.2 : 172.28.0.2, 10.72.3.2 : 172.28.0.2 }"))
+    router.apply(Changes(updated: [Self.task(on: 1, 2, .stopping), Self.task(on: 2)]))
+    let departed = rules.apply(router.takeUpdate()!)
+    #expect(departed.contains { $0.virtualIP == Self.fixed && $0.backend == Self.address(1) })
+    #expect(rules.takeScript().text.contains("net0_destinations { 172.28.0.2 : 10.72.3.2 }"))
   }
 }

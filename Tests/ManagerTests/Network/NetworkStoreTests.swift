@@ -115,4 +115,37 @@ import Testing
     try addService("db") { ($0.networks, $0.networkAliases) = ([.init(name: "back", aliases: ["sql"])], ["pg"]) }
     #expect(try StoreView(snapshot: view.encodeSnapshot(), index: 0) == view)
   }
+
+  @Test(arguments: [
+    ("172.28.0.2", 1, "service dns has it"), ("10.72.9.9", 1, "range 10.72.0.0/13"), ("192.0.2.1", 1, "node m1 has it"),
+    ("127.0.0.2", 1, "is reserved"), ("172.28.0.3", 2, "2 replicas cannot share it"),
+  ])
+  mutating func aFixedAddressThatCannotWorkIsRefused(address: String, replicas: Int, words: String) throws {
+    try addNode("m1", .manager)
+    var node = view.node("m1")!
+    node.description.underlay?.addresses = ["192.0.2.1"]
+    try transaction.put(node)
+    let dns = try addService("dns") { $0.networks = [.init(name: "default", address: IPv4Address("172.28.0.2"))] }
+    try view.checkFixedAddresses(of: dns)
+    var other = ClusterService(id: "other", spec: APIFixture.spec("other", replicas: replicas))
+    other.spec.task.networks = [.init(name: "default", address: IPv4Address(address))]
+    let error = #expect(throws: WarrenError.self) { try view.checkFixedAddresses(of: other) }
+    #expect(error?.message.contains(words) == true)
+  }
+
+  @Test mutating func theLargestRangeOfPortsIsValidAndKeptFromOthers() throws {
+    try addNode("m1", .manager)
+    let ports = (0..<UInt16(TaskSpec.mostPorts)).map {
+      PublishedPort(hostIP: "127.0.0.1", hostPort: 10000 + $0, containerPort: 10000 + $0, transport: .udp)
+    }
+    let service = try addService("media") { $0.ports = ports }
+    try service.spec.validate()
+    var task = service.spec.task
+    task.ports.append(PublishedPort(hostPort: 1, containerPort: 1))
+    #expect(throws: WarrenError.self) { try task.validate() }
+    task.ports = [PublishedPort(hostPort: 15000, containerPort: 1, transport: .udp)]
+    task.ports[0].isMesh = true
+    let error = #expect(throws: WarrenError.self) { try transaction.bindNetworks(of: task, service: "other") }
+    #expect(error?.message.contains("taken by service media") == true)
+  }
 }
