@@ -31,6 +31,11 @@ package enum SpecFields {
       default: found[path] = "\(value)"
       }
     }
+    var spec = spec
+    if let summary = PortRanges.summary(of: spec.task.ports) {
+      found["task.ports"] = summary
+      spec.task.ports = []
+    }
     walk(try JSONSerialization.jsonObject(with: spec.wire.jsonUTF8Data()), "")
     return found
   }

@@ -12,7 +12,8 @@ struct ServiceRow: ListDisplayable {
 
   var identifier: String { service.id }
   var cells: [String] {
-    let ports = service.spec.task.ports.map { PortText.format($0) }.joined(separator: ", ")
+    let summary = PortRanges.summary(of: service.spec.task.ports.compactMap { try? PublishedPort(wire: $0) })
+    let ports = summary ?? service.spec.task.ports.map { PortText.format($0) }.joined(separator: ", ")
     return [
       service.spec.name,
       "\(service.tally.running)/\(service.tally.desired)" + standing,

@@ -7,8 +7,11 @@ import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches
 
 const mostRows = 200;
 
-const ports = ({ spec }) => (spec.task.ports ?? []).map((port) =>
-  `${port.hostPort ?? 'auto'}→${port.containerPort}${word(port.protocol) === 'udp' ? '/udp' : ''}${port.mesh ? ' (mesh)' : ''}`);
+const mostPorts = 32;
+const portText = (port) =>
+  `${port.hostPort ?? 'auto'}→${port.containerPort}${word(port.protocol) === 'udp' ? '/udp' : ''}${port.mesh ? ' (mesh)' : ''}`;
+const ports = ({ spec: { task: { ports: all = [] } } }) =>
+  all.slice(0, mostPorts).map(portText).concat(all.length > mostPorts ? `${all.length - mostPorts} more` : []);
 const mounts = ({ spec }, kind) => (spec.task.container.mounts ?? []).filter((mount) => word(mount.kind) === kind);
 const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}${mount.readOnly ? ' (read-only)' : ''}`;
 const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
