@@ -114,7 +114,7 @@ let package = Package(
     // L1: one outside thing each.
     library("ChildInput", [.subprocess, .systemPackage]),
     .target(name: "CLinux"),
-    library("Listeners", ["ClusterModel", .nioCore]),
+    library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
@@ -138,8 +138,8 @@ let package = Package(
     library(
       "ClusterTLS",
       [
-        "ClusterModel", "ClusterSecurity", .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL,
-        .nioTLS,
+        "ClusterModel", "ClusterSecurity", "Listeners",
+        .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
         .x509,
       ]),
     library("RaftStorage", ["CLinux", "ClusterModel", "Raft", .grdb, .logging, .nioConcurrency]),
@@ -199,7 +199,7 @@ let package = Package(
       "Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
-        "VolumeStorage", "WarrenAPI", "WarrenProto",
+        "Listeners", "VolumeStorage", "WarrenAPI", "WarrenProto",
         .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
       ]),
 
