@@ -28,19 +28,14 @@ FORMS = Path(__file__).resolve().parent / "forms"
 
 # The field in which a form is meant to differ.
 DIFFERENT = {
-    # Where Compose alters what was typed, Warren keeps the text.
-    "cmd-and": "args",
-    "cmd-bs-quoted": "args",
     # As in Swarm, the long form creates a missing directory only with create_host_path.
     "bind-options": "mounts",
-    # Compose turns links into depends_on. Here that would wait for health, which can deadlock a file that ran.
-    "keys-links": "startsAfter",
 }
 # The kinds of refusal that docs/guides/compose.md lists. Of the forms, only these are refused.
 REASONS = ("has no counterpart in Warren", "does not exist; create it")
 REFUSED_FORMS = {"port-v6"}
 # The order of the other lists means nothing.
-ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "spread")
+ORDERED = ("args", "command", "dns", "dnsSearch", "entrypoint", "postStart", "preStop", "spread")
 
 
 @dataclass

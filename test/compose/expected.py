@@ -60,12 +60,13 @@ def volume_mount(mount: Json, config: Json) -> Json:
 def tmpfs_mount(text: str) -> Json:
     target, _, rest = text.partition(":")
     options = rest.split(",") if rest else []
+    sizes = [option for option in options if option.startswith("size=") and not option.endswith("%")]
     return {
         "kind": "MOUNT_KIND_TMPFS",
         "target": target,
         "readOnly": "ro" in options,
-        "tmpfsSizeBytes": sum(size(option[5:]) for option in options if option.startswith("size=")),
-        "tmpfsOptions": [option for option in options if option not in ("ro", "rw") and not option.startswith("size=")],
+        "tmpfsSizeBytes": sum(size(option[5:]) for option in sizes),
+        "tmpfsOptions": [option for option in options if option not in ("ro", "rw", *sizes)],
     }
 
 
@@ -77,6 +78,7 @@ def files(service: Json, config: Json, kind: str, directory: str) -> list[Json]:
             "uid": int(item.get("uid", 0)),
             "gid": int(item.get("gid", 0)),
             "mode": int(item.get("mode", "0444"), 8),
+            "ownedByUser": "uid" not in item and not int(item.get("mode", "0444"), 8) & 0o004,
         }
         for item in service.get(kind, [])
     ]
@@ -89,6 +91,25 @@ def ulimit(name: str, value: int | Json) -> Json:
 
 def security_options(service: Json) -> dict[str, str]:
     return dict(re.sub("[:=]", "=", text, count=1).partition("=")[::2] for text in service.get("security_opt", []))
+
+
+def follows_compose(service: Json) -> bool:
+    # Compose prints an empty placement into every deploy.
+    return all(key == "resources" or value == {} for key, value in service.get("deploy", {}).items())
+
+
+def variables(owner: Json) -> list[str]:
+    return [f"{name}={value}" for name, value in owner.get("environment", {}).items() if value is not None]
+
+
+def hook(stated: Json) -> Json:
+    return {
+        "command": stated["command"],
+        "user": stated.get("user"),
+        "privileged": stated.get("privileged"),
+        "workingDirectory": stated.get("working_dir"),
+        "env": variables(stated),
+    }
 
 
 def container_options(service: Json) -> Json:
@@ -120,10 +141,18 @@ def container_options(service: Json) -> Json:
         "logMaxFiles": int(logging.get("max-file", 0)),
         "dockerApiPaths": [mount["target"] for mount in service.get("volumes", []) if is_docker_socket(mount)],
         "exposedPorts": [port if "/" in port else f"{port}/tcp" for port in exposed],
+        "keepFiles": follows_compose(service),
+        "unsetEnv": [name for name, value in service.get("environment", {}).items() if name and value is None],
+        "cpuShares": service.get("cpu_shares"),
+        "memorySwapBytes": resources(service)["limits"]["memoryBytes"] and int(service.get("memswap_limit", 0)),
+        "oomScoreAdjust": service.get("oom_score_adj"),
+        "postStart": [hook(stated) for stated in service.get("post_start", [])],
+        "preStop": [hook(stated) for stated in service.get("pre_stop", [])],
     }
 
 
 def container(key: str, service: Json, config: Json) -> Json:
+    restriction = security_options(service).get("no-new-privileges")
     signal = service.get("stop_signal", "").upper()
     mounts = [tmpfs_mount(text) for text in service.get("tmpfs", [])]
     mounts += [volume_mount(mount, config) for mount in service.get("volumes", []) if not is_docker_socket(mount)]
@@ -132,7 +161,7 @@ def container(key: str, service: Json, config: Json) -> Json:
         "args": service.get("command"),
         "entrypoint": [] if service.get("entrypoint") == [""] else service.get("entrypoint"),
         "entrypointSet": service.get("entrypoint") is not None,
-        "env": [f"{name}={value}" for name, value in service.get("environment", {}).items() if value is not None],
+        "env": variables(service),
         "user": service.get("user"),
         "workingDirectory": service.get("working_dir"),
         "hostname": service.get("hostname"),
@@ -149,7 +178,7 @@ def container(key: str, service: Json, config: Json) -> Json:
         "stopSignal": signal if re.fullmatch(r"\d*|SIG.*", signal) else f"SIG{signal}",
         "stopGrace": duration(service.get("stop_grace_period", "10s")),
         "ulimits": [ulimit(name, value) for name, value in service.get("ulimits", {}).items()],
-        "allowNewPrivileges": security_options(service).get("no-new-privileges") == "false",
+        "allowNewPrivileges": follows_compose(service) if restriction is None else restriction == "false",
         "secrets": files(service, config, "secrets", "/run/secrets"),
         "configs": files(service, config, "configs", "/"),
         "options": container_options(service),
@@ -176,9 +205,12 @@ def resources(service: Json) -> Json:
     }
 
 
+def awaited(service: Json, condition: str) -> list[str]:
+    return [key for key, value in service.get("depends_on", {}).items() if value["condition"] == condition]
+
+
 def awaited_jobs(service: Json) -> list[str]:
-    dependencies = service.get("depends_on", {}).items()
-    return [key for key, value in dependencies if value["condition"] == "service_completed_successfully"]
+    return awaited(service, "service_completed_successfully")
 
 
 def restart(key: str, service: Json, config: Json) -> Json:
@@ -191,6 +223,8 @@ def restart(key: str, service: Json, config: Json) -> Json:
         condition = "on-failure"
     if condition == "any" and any(key in awaited_jobs(other) for other in config["services"].values()):
         condition = "on-failure" if stated else "none"
+    elif not stated and follows_compose(service):
+        condition = "on-failure"
     return {
         "condition": enum("RESTART_CONDITION", condition),
         "delay": duration(policy.get("delay", "1s")),
@@ -214,8 +248,13 @@ def placement(service: Json) -> Json:
 def health(service: Json) -> Json:
     stated = service.get("healthcheck", {})
     kind, *words = stated.get("test", [""])
-    if stated.get("disable") or kind in ("NONE", ""):
-        return {"ignoreImageHealth": stated.get("disable") or kind == "NONE"}
+    if stated.get("disable") or kind == "NONE":
+        return {"ignoreImageHealth": True}
+    if not kind:
+        names = {"interval": "interval", "timeout": "timeout"}
+        names |= {"start_period": "startPeriod", "start_interval": "startInterval"}
+        given = {field: duration(stated.get(name, "0s")) for name, field in names.items()}
+        return {"imageCheckTimings": given | {"retries": stated.get("retries")}}
     timings = {"interval": "30s", "timeout": "30s", "start_period": "0s", "start_interval": "5s"}
     timings |= {name: stated[name] for name in timings if stated.get(name, "0s") != "0s"}
     check = {
@@ -226,12 +265,25 @@ def health(service: Json) -> Json:
         "startPeriod": duration(timings["start_period"]),
         "startInterval": duration(timings["start_interval"]),
     }
-    return {"readiness": check, "liveness": check}
+    return {"readiness": check, "liveness": check | {"waitForFirstSuccess": True}}
 
 
-def port(stated: Json, is_bridge: bool) -> Json:
+def host_binding(service: Json, config: Json) -> str:
+    """Returns the default address of the network through which Docker publishes the service's ports."""
+
+    def rank(key: str) -> tuple[bool, int, str]:
+        network = config["networks"][key]
+        return network.get("internal", False), -(service["networks"][key] or {}).get("gw_priority", 0), network["name"]
+
+    if not service.get("networks"):
+        return ""
+    options = config["networks"][min(service["networks"], key=rank)].get("driver_opts", {})
+    return options.get("com.docker.network.bridge.host_binding_ipv4", "")
+
+
+def port(stated: Json, is_bridge: bool, default_address: str) -> Json:
     published = int(stated.get("published", "0").split("-")[0])
-    address = stated.get("host_ip", "")
+    address = stated.get("host_ip", default_address)
     return {
         "hostIp": address,
         "hostPort": published,
@@ -250,14 +302,18 @@ def network_owner(service: Json, config: Json) -> str:
 
 def networking(key: str, service: Json, config: Json) -> Json:
     networks = [
-        {"name": name_of(config, "networks", name), "aliases": (value or {}).get("aliases")}
+        {
+            "name": name_of(config, "networks", name),
+            "aliases": (value or {}).get("aliases"),
+            "address": (value or {}).get("ipv4_address"),
+        }
         for name, value in service.get("networks", {}).items()
     ]
     owner = network_owner(service, config)
     mode = "none" if owner else service.get("network_mode", "bridge")
     if len(networks) == 1 and networks[0]["name"] in ("host", "none"):
         mode = networks.pop()["name"]
-    ports = [port(stated, mode == "bridge") for stated in service.get("ports", [])]
+    ports = [port(stated, mode == "bridge", host_binding(service, config)) for stated in service.get("ports", [])]
     if mode != "bridge":
         ports = [item for item in ports if mode == "host" and item["hostPort"] == item["containerPort"]]
         return {"network": enum("NETWORK_MODE", mode), "networkOf": owner and f"p_{owner}", "ports": ports}
@@ -285,17 +341,19 @@ def update_policy(stated: Json) -> Json:
 
 def spec(key: str, service: Json, config: Json) -> Json:
     deploy = service.get("deploy", {})
+    labels = service.get("labels", {}) | deploy.get("labels", {}) | STACK_LABEL
     is_global = deploy.get("mode") in ("global", "global-job")
     # Compose adds a dependency on the owner of the network. Warren's task waits for the owner by `networkOf`.
     after = [name for name in service.get("depends_on", {}) if name != network_owner(service, config)]
     return {
         "name": f"p_{key}",
-        "labels": service.get("labels", {}) | deploy.get("labels", {}) | STACK_LABEL,
+        "labels": {name: value for name, value in labels.items() if name},
         "global": is_global,
         "replicated": {"replicas": not is_global and deploy.get("replicas", service.get("scale", 1))},
         "update": update_policy(deploy.get("update_config", {})),
         "rollback": update_policy(deploy.get("rollback_config", {})),
         "startsAfter": [f"p_{name}" for name in after],
+        "startsAfterStart": [f"p_{name}" for name in awaited(service, "service_started") if name in after],
         "startsAfterCompletion": [f"p_{name}" for name in awaited_jobs(service)],
         "task": {
             "container": container(key, service, config),

@@ -17,13 +17,14 @@ def below(prefix: str, names: str) -> set[str]:
 # The plan is compared as a whole, so a form with one of these also shows that it changes nothing.
 NO_EFFECT = {
     "version",
+    # But for host_binding_ipv4, which the form host-binding compares.
     *below("networks.*", "attachable driver driver_opts enable_ipv4 ipam"),
-    *below("services.*", "annotations attach cgroup cpu_count cpu_percent cpu_shares develop external_links isolation"),
-    *below("services.*", "mem_swappiness memswap_limit oom_score_adj pull_refresh_after runtime userns_mode"),
+    *below("services.*", "annotations attach cgroup cpu_count cpu_percent develop external_links isolation"),
+    *below("services.*", "mem_swappiness pull_refresh_after runtime userns_mode"),
     *below("services.*.build", "cache_from cache_to isolation platforms provenance sbom tags"),
     *below("services.*.depends_on.*", "restart"),
     *below("services.*.logging", "driver options.compress"),
-    *below("services.*.networks.*", "driver_opts gw_priority priority"),
+    *below("services.*.networks.*", "driver_opts priority"),
     *below("services.*.ports", "app_protocol name"),
     # Of bind.recursive that is `enabled`. RecursiveMountTests.swift has its other values.
     *below("services.*.volumes", "bind.recursive bind.selinux consistency volume.labels"),
@@ -46,12 +47,12 @@ REFUSED = {
     "models",
     "networks.*.enable_ipv6",
     *below("services.*", "blkio_config cgroup_parent cpu_rt_period cpu_rt_runtime cpuset credential_spec gpus"),
-    *below("services.*", "mac_address models oom_kill_disable post_start pre_stop provider storage_opt"),
+    *below("services.*", "mac_address models oom_kill_disable provider storage_opt"),
     *below("services.*", "use_api_socket uts volumes_from"),
     *below("services.*.build", "additional_contexts entitlements extra_hosts privileged secrets ssh ulimits"),
     *below("services.*.deploy.resources.limits", "devices generic_resources"),
     *below("services.*.deploy.resources.reservations", "devices generic_resources"),
-    *below("services.*.networks.*", "interface_name ipv4_address ipv6_address link_local_ips mac_address"),
+    *below("services.*.networks.*", "interface_name ipv6_address link_local_ips mac_address"),
     *below("secrets.*", "driver driver_opts template_driver"),
     *below("configs.*", "driver driver_opts template_driver"),
 }
@@ -61,7 +62,7 @@ MAPPINGS = {
     "",
     *(f"{section}.*" for section in ("services", "networks", "volumes", "secrets", "configs")),
     *below("services.*", "build configs depends_on.* deploy healthcheck logging networks.* ports secrets ulimits.*"),
-    *below("services.*", "volumes volumes.bind"),
+    *below("services.*", "post_start pre_stop volumes volumes.bind"),
     *below("services.*.deploy", "placement restart_policy rollback_config update_config"),
     *below("services.*.deploy", "resources resources.limits resources.reservations"),
 }
@@ -75,7 +76,8 @@ MOUNT_OPTIONS = {
 # The mappings whose keys the user chooses.
 NAMED = re.compile(
     r"(services|networks|volumes|secrets|configs)"
-    r"|services\.\*\.(depends_on|environment|networks|sysctls|ulimits)|.*\.labels"
+    r"|services\.\*\.(depends_on|networks|sysctls|ulimits)|.*\.labels"
+    r"|services\..*\.environment"
 )
 
 
@@ -135,6 +137,8 @@ def file_with(key: str) -> Json:
         "secrets": [{"source": "a"}],
         "configs": [{"source": "a"}],
         "ports": [{"target": 80}],
+        "post_start": [{"command": "a"}],
+        "pre_stop": [{"command": "a"}],
     }
     file = {"services": {"a": service}, "networks": {"a": {}}, "volumes": {"a": {}}}
     file |= {section: {"a": {"content": "a"}} for section in ("secrets", "configs")}

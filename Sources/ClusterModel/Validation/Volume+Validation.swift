@@ -28,6 +28,7 @@ extension Mount {
 
   package static func isTmpfsOption(_ text: String) -> Bool {
     text.wholeMatch(of: /(no)?(exec|suid|dev|atime|diratime)|relatime|strictatime|(mode|uid|gid|nr_inodes)=[0-9]{1,10}/) != nil
+      || text.wholeMatch(of: /size=[0-9]{1,3}%|nr_(inodes|blocks)=[0-9]{1,10}[kmgKMG]?|a?sync|dirsync/) != nil
   }
 
   func validateOptions(_ what: String) throws(WarrenError) {

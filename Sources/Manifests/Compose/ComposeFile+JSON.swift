@@ -15,7 +15,9 @@ extension ComposeFile {
     if value.isList { return "[" + (try value.list().map(json).joined(separator: ",")) + "]" }
     if value.isMapping { return "{" + (try value.entries().map { "\(try quoted($0.key)):\(try json($0.value))" }.joined(separator: ",")) + "}" }
     let text = try value.text()
-    let isLiteral = text == "true" || text == "false" || Int32(text)?.description == text
+    // A mode from a variable is octal, and would be decimal as a number.
+    let isNumber = Int32(text)?.description == text && (value.isLiteral || !value.name.hasSuffix(".mode"))
+    let isLiteral = text == "true" || text == "false" || isNumber
     return isLiteral && value.node.scalar?.style == .plain ? text : try quoted(text.replacing("$", with: "$$"))
   }
 

@@ -3,33 +3,38 @@ import ClusterModel
 /// `healthcheck`: both readiness and liveness, as the image's own check is, with Docker's times.
 enum ComposeHealth {
   static func set(_ task: inout TaskSpec, _ value: DocumentValue, _ reading: ComposeReading) throws {
-    var check = HealthCheck(.exec([]))
-    (check.interval, check.timeout, check.retries) = (.seconds(30), .seconds(30), 3)
-    (check.startPeriod, check.startInterval) = (.zero, .seconds(5))
+    var timings = HealthTimings()
     var command: [String]?
-    let fields = try value.fields()
-    for field in fields {
+    for field in try value.fields() {
       switch field.key {
       case "test":
+        // An empty list inherits the image's test.
+        if field.value.isList, try field.value.list().isEmpty { break }
         command = try test(field.value)
         if command == nil { task.ignoresImageHealth = true }
       case "disable": if try field.value.flag() { task.ignoresImageHealth = true }
-      case "interval": check.interval = try duration(field.value) ?? check.interval
-      case "timeout": check.timeout = try duration(field.value) ?? check.timeout
-      case "start_interval": check.startInterval = try duration(field.value) ?? check.startInterval
-      case "retries": if try field.value.integer() > 0 { check.retries = min(try field.value.integer(), 1000) }
-      case "start_period": check.startPeriod = try field.value.text(DurationText.parse)
+      case "interval": timings.interval = try duration(field.value)
+      case "timeout": timings.timeout = try duration(field.value)
+      case "start_interval": timings.startInterval = try duration(field.value)
+      case "retries": if try field.value.integer() > 0 { timings.retries = min(try field.value.integer(), 1000) }
+      case "start_period": timings.startPeriod = try duration(field.value)
       default:
         throw DocumentError.unknown(field, ["test", "disable", "interval", "timeout", "retries", "start_period", "start_interval"])
       }
     }
-    if task.ignoresImageHealth || fields.allSatisfy({ $0.key == "disable" }) { return }
+    if task.ignoresImageHealth { return }
     guard let command else {
-      reading.leaveOut(value.place, "\(value.name) without a test", "repeat the image's check as its test")
+      if timings != HealthTimings() { task.imageCheckTimings = timings }
       return
     }
-    check.probe = .exec(command)
-    (task.readiness, task.liveness) = (check, check)
+    var defaults = HealthCheck(.exec(command))
+    defaults.interval = .seconds(30)
+    defaults.timeout = .seconds(30)
+    defaults.retries = 3
+    defaults.startInterval = .seconds(5)
+    task.readiness = timings.applied(to: defaults)
+    task.liveness = task.readiness
+    task.liveness?.waitsForFirstSuccess = reading.isStack
   }
 
   /// - Returns: nil for zero, which means the default.

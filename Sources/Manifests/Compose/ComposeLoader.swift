@@ -4,7 +4,10 @@ final class ComposeLoader {
   private struct Services {
     let file: String
     let entries: [String: DocumentValue.Entry]
+    /// Of a file that `extends` names, whose entries are parsed without one.
     var scope: ComposeScope?
+    /// The services that the file includes. They are resolved already.
+    var included: [String: [DocumentValue.Entry]] = [:]
   }
 
   private let reading: ComposeReading
@@ -24,7 +27,8 @@ final class ComposeLoader {
       guard document.isMapping else { throw document.error("this is no Compose file; it must be a mapping with the key services") }
       let included = try document.field("include")?.list().compactMap { try include($0, in: scope) } ?? []
       let entries = try document.entries(keepingResets: true).filter { $0.key != "include" }.map { entry in
-        entry.key == "services" && entry.value.isMapping ? entry.with(try extendedServices(entry.value)) : entry
+        guard entry.key == "services", entry.value.isMapping else { return entry }
+        return entry.with(try extendedServices(entry.value, included: included))
       }
       parts += included + [document.replaced(by: .entries(entries))]
     }
@@ -46,8 +50,10 @@ final class ComposeLoader {
     return try loaded.map { $0.replaced(by: .entries(try $0.entries().filter { $0.key != "name" })) }
   }
 
-  private func extendedServices(_ services: DocumentValue) throws -> DocumentValue {
-    let siblings = Services(file: services.file, entries: try services.entriesByKey(), scope: services.scope)
+  private func extendedServices(_ services: DocumentValue, included: [DocumentValue]) throws -> DocumentValue {
+    let others = try included.flatMap { try $0.field("services")?.entries() ?? [] }
+    let siblings = Services(
+      file: services.file, entries: try services.entriesByKey(), included: Dictionary(grouping: others, by: \.key))
     let entries = try services.entries(keepingResets: true).map { $0.with(try extended($0, among: siblings)) }
     return services.replaced(by: .entries(entries))
   }
@@ -60,15 +66,19 @@ final class ComposeLoader {
     }
     let file = reference.isMapping ? try reference.field("file") : nil
     let services = try file.map { try self.services(namedBy: $0) } ?? siblings
-    guard let found = services.entries[name] else {
+    var bases = services.included[name, default: []].map(\.value)
+    if let found = services.entries[name] {
+      var base = found.value
+      base.scope = services.scope ?? base.scope
+      try resolving("service \(name) of \(reading.reader.absolute(services.file))", at: reference) {
+        bases.append(try extended(found.with(base), among: services))
+      }
+    }
+    guard let first = bases.first else {
       throw reference.error("service \(service.key) extends '\(name)', which is not in that file; check the name")
     }
-    var base = found.value
-    base.scope = services.scope
     let own = service.value.replaced(by: .entries(try service.value.entries(keepingResets: true).filter { $0.key != "extends" }))
-    return try resolving("service \(name) of \(reading.reader.absolute(services.file))", at: reference) {
-      try ComposeMerge.merge(try extended(found.with(base), among: services), [own], at: ["services", service.key])
-    }
+    return try ComposeMerge.merge(first, bases.dropFirst() + [own], at: ["services", service.key])
   }
 
   private func services(namedBy file: DocumentValue) throws -> Services {

@@ -3,7 +3,9 @@
 /// Lists are joined here. Those whose items are unique by a target lose the earlier ones when the service is read.
 enum ComposeMerge {
   private static let replaced: Set = ["command", "entrypoint", "healthcheck.test"]
-  private static let pairs: Set = ["environment", "labels", "annotations", "sysctls", "deploy.labels", "build.args", "build.labels"]
+  private static let pairs: Set = [
+    "environment", "labels", "annotations", "sysctls", "deploy.labels", "build.args", "build.labels", "driver_opts",
+  ]
   private static let listsOrOne: Set = ["env_file", "label_file", "dns", "dns_search", "dns_opt", "tmpfs"]
 
   /// Merges all values in one pass: merging them two at a time would copy the growing result for each.
@@ -22,7 +24,7 @@ enum ComposeMerge {
       let replaces =
         ["!reset", "!override"].contains(over.tag) || top.tag == "!reset" || top.isNull || replaced.contains(key)
         || over.isNull && pairs.contains(path.dropFirst(2).dropLast().joined(separator: "."))
-      if replaces {
+      if try replaces || key == "logging" && changesDriver(over, from: lower + [top]) {
         lower = []
         top = over
       } else if !over.isNull {
@@ -43,6 +45,13 @@ enum ComposeMerge {
     return top.replaced(by: .entries(merged))
   }
 
+  /// The options of one log driver mean nothing to another.
+  private static func changesDriver(_ logging: DocumentValue, from layers: [DocumentValue]) throws -> Bool {
+    guard let new = try logging.field("driver"), let old = try layers.compactMap({ try $0.field("driver") }).last
+    else { return false }
+    return try new.text() != old.text()
+  }
+
   /// The one form of a key that has several.
   static func longForm(of value: DocumentValue, _ key: String) throws -> DocumentValue {
     func entry(_ key: String, _ text: String?, _ place: Place) -> DocumentValue.Entry {
@@ -54,7 +63,12 @@ enum ComposeMerge {
       return value.replaced(by: .items(hosts))
     }
     if key == "build", !value.isMapping { return value.replaced(by: .entries([entry("context", try value.text(), value.place)])) }
-    guard value.isList, pairs.contains(key) || key == "depends_on" || key == "networks" else { return value }
+    if key == "depends_on", value.isList {
+      let defaults = [entry("condition", "service_started", value.place), entry("required", "true", value.place)]
+      let entries = try value.pairs().map(entry).map { $0.with(value.replaced(by: .entries(defaults))) }
+      return value.replaced(by: .entries(entries.keepingLast { $0.key }))
+    }
+    guard value.isList, pairs.contains(key) || key == "networks" else { return value }
     return value.replaced(by: .entries(try value.pairs().map(entry).keepingLast { $0.key }))
   }
 }

@@ -2,8 +2,6 @@ import ClusterModel
 
 /// An item of `ports`: `[[IP:]HOST:]CONTAINER[/udp]` with ranges, or a mapping.
 struct ComposePort {
-  private static let mostPorts = 256
-
   private let value: DocumentValue
   private var (address, host, container, transport) = ("", "", "", "tcp")
   private var isMesh: Bool?
@@ -33,8 +31,11 @@ struct ComposePort {
     if container.isEmpty { throw value.error("a port has no target; give the container's port with target: PORT") }
   }
 
-  func ports(in network: TaskSpec.NetworkMode, _ reading: ComposeReading) throws -> [PublishedPort] {
-    let address = address.filter { $0 != "[" && $0 != "]" }
+  /// - Parameter defaultAddress: for a port that names no address.
+  func ports(
+    in network: TaskSpec.NetworkMode, defaultAddress: String, _ reading: ComposeReading
+  ) throws -> [PublishedPort] {
+    let address = address.isEmpty ? defaultAddress : address.filter { $0 != "[" && $0 != "]" }
     let isWildcard = ["", "0.0.0.0", "::"].contains(address)
     if transport.lowercased() == "sctp" || address.contains(":") && !isWildcard && network == .bridge {
       try reading.leaveOut(value, "TCP and UDP ports are published on IPv4 addresses; use network_mode: host")
@@ -62,8 +63,8 @@ struct ComposePort {
     guard let right = Self.range(container), let left = isAssigned ? right : Self.range(host), left.count == right.count || right.count == 1 else {
       throw value.error("'\(host):\(container)' are not two ranges of as many ports; use for example 3000-3005:3000-3005")
     }
-    if right.count > Self.mostPorts {
-      try reading.leaveOut(value, "a service publishes at most \(Self.mostPorts) ports; use network_mode: host")
+    if right.count > TaskSpec.mostPorts {
+      try reading.leaveOut(value, "a service publishes at most \(TaskSpec.mostPorts) ports; use network_mode: host")
       return []
     }
     if left.count > right.count { reading.note(value, "publishes \(left.lowerBound), the first port of the range") }

@@ -14,6 +14,9 @@ final class ComposeReading {
     self.sources = Dictionary(sources.map { ($0.name, $0) }) { $1 }
   }
 
+  /// False under `warren apply`.
+  var isStack: Bool { self.set.stack != nil }
+
   func explainingErrors<Result>(_ body: () throws -> Result) throws -> Result {
     do { return try body() } catch let error as DocumentError { throw sources[error.place.file]?.explaining(error) ?? error }
   }
@@ -29,6 +32,11 @@ final class ComposeReading {
   }
 
   func note(_ value: DocumentValue, _ text: String) { set.notes.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)")) }
+
+  /// For what is accepted, but may not do what the file's author expects.
+  func warn(_ value: DocumentValue, _ text: String) {
+    set.warnings.append(DocumentError(value.place, "'\(value.name.prefix(120))' \(text)"))
+  }
 
   func warnOfMissing(_ name: String, at place: Place) {
     if missing.insert(name).inserted { set.warnings.append(DocumentError(place, "the variable \(name) is not set; it is taken as empty")) }
@@ -61,7 +69,9 @@ final class ComposeReading {
   func scope(in directory: String, environmentFiles: [String], lookup: @escaping (String) -> String?) throws -> ComposeScope {
     var scope = ComposeScope(directory: directory, variables: ComposeVariables(budget: budget, lookup: lookup), reading: self)
     var values: [String: String] = [:]
-    for path in environmentFiles.isEmpty ? ["\(directory)/.env"] : environmentFiles {
+    // A directory of that name is usually a Python environment.
+    let defaults = ["\(directory)/.env"].filter { !reader.isDirectory($0) }
+    for path in environmentFiles.isEmpty ? defaults : environmentFiles {
       let entries = try scope.environment(in: path, Place(file: path))
       if entries == nil, !environmentFiles.isEmpty { throw DocumentError(Place(file: path), "this env file does not exist; check the path") }
       for (key, value) in entries ?? [] { values[key] = value }

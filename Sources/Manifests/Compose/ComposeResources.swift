@@ -8,6 +8,8 @@ final class ComposeResources {
   private var names: [ExternalObject.Kind: [String: String]] = [:]
   /// The top-level sections that have been read, by key.
   private var sections: [ExternalObject.Kind: [String: DocumentValue.Entry]] = [:]
+  /// By the cluster's names. An external network has none.
+  private(set) var networks: [String: ComposeNetwork] = [:]
 
   init(_ root: DocumentValue, _ reading: ComposeReading) { (self.root, self.reading) = (root, reading) }
 
@@ -62,29 +64,14 @@ final class ComposeResources {
     let fields: [DocumentValue.Entry]
   }
 
-  private static let commonKeys = ["name", "external", "labels"]
+  static let commonKeys = ["name", "external", "labels"]
 
   private func declareNetwork(_ declaration: Declaration) throws {
     var network = ClusterNetwork(id: "", name: declaration.name)
     network.labels = declaration.labels
-    for field in declaration.fields {
-      switch field.key {
-      case "internal": network.isInternal = try field.value.flag()
-      case "driver":
-        if ["bridge", "overlay"].contains(try field.value.text()) { break }
-        try reading.leaveOut(field.value, "to put a service on the node's LAN, use network_mode: host")
-      case "ipam":
-        if try field.value.field("config") != nil { reading.note(field.value, "has no effect: addresses come from the cluster's range") }
-      case "enable_ipv6": if try field.value.flag() { reading.leaveOut(field, "containers have IPv4 addresses only; use network_mode: host") }
-      case "driver_opts":
-        let others = try field.value.pairs().filter { $0.key != "encrypted" }
-        if !others.isEmpty { reading.note(field.value, "has no effect: all networks share one encrypted mesh") }
-      case "attachable", "enable_ipv4": break
-      default:
-        throw DocumentError.unknown(
-          field, Self.commonKeys + ["internal", "driver", "ipam", "enable_ipv4", "enable_ipv6", "attachable", "driver_opts"])
-      }
-    }
+    let settings = try ComposeNetwork(declaration.fields, reading)
+    networks[network.name] = settings
+    network.isInternal = settings.isInternal
     try network.validate()
     if network.name != ClusterNetwork.default.name || network.isInternal { reading.set.networks.append(network) }
   }

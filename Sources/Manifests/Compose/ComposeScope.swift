@@ -4,8 +4,14 @@ struct ComposeScope {
   var variables: ComposeVariables
   let reading: ComposeReading
 
-  func expand(_ text: String, at place: Place, besides others: [String: String] = [:]) throws -> String {
-    let variables = others.isEmpty ? variables : ComposeVariables(budget: variables.budget) { self.variables.lookup($0) ?? others[$0] }
+  /// The same scope, with values for the variables that it does not set.
+  func fallingBack(on others: [String: String]) -> ComposeScope {
+    var scope = self
+    scope.variables = ComposeVariables(budget: variables.budget) { variables.lookup($0) ?? others[$0] }
+    return scope
+  }
+
+  func expand(_ text: String, at place: Place) throws -> String {
     do throws(ValueError) {
       return try variables.expand(text) { reading.warnOfMissing($0, at: place) }
     } catch { throw DocumentError(place, error.description) }
@@ -17,11 +23,13 @@ struct ComposeScope {
   }
 
   /// - Returns: nil when there is no such file.
-  func environment(in path: String, isRaw: Bool = false, _ place: Place) throws -> [EnvironmentFile.Entry]? {
+  func environment(
+    in path: String, isRaw: Bool = false, after earlierFiles: [String: String] = [:], _ place: Place
+  ) throws -> [EnvironmentFile.Entry]? {
     guard let text = try reading.text(of: path, place) else { return nil }
     if isRaw { return try EnvironmentFile.parseRaw(text, file: path) }
     return try EnvironmentFile.parse(text, file: path, warn: { reading.set.warnings.append($0) }) { value, earlier, place in
-      try expand(value, at: place, besides: earlier)
+      try fallingBack(on: earlier).fallingBack(on: earlierFiles).expand(value, at: place)
     }
   }
 }

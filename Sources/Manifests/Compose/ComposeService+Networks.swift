@@ -16,10 +16,11 @@ extension ComposeService {
     }
   }
 
-  /// Call it after the mode is set.
+  /// Call it after the mode and the replicas are set.
   /// - Parameter value: nil when the service has no `networks`.
   mutating func setNetworks(_ value: DocumentValue?) throws {
-    var attachments = try value.map { try ComposeMerge.longForm(of: $0, "networks").entries() }?.map(attachment) ?? []
+    let entries = try value.map { try ComposeMerge.longForm(of: $0, "networks").entries() } ?? []
+    var attachments = try entries.map(attachment)
     // How a Swarm file asks for the host's network.
     if attachments.count == 1, let mode = ["host": TaskSpec.NetworkMode.host, "none": .none][attachments[0].name] {
       spec.task.network = mode
@@ -28,22 +29,66 @@ extension ComposeService {
     if attachments.isEmpty, spec.task.network == .bridge {
       attachments = [NetworkAttachment(name: try resources.name(of: .network, "default", at: place))]
     }
+    let priorities = try entries.map { try $0.value.field("gw_priority")?.integer(Int.min...Int.max) ?? 0 }
+    setHostAddress(attachments.map(\.name), priorities: entries.isEmpty ? [0] : priorities, value)
     for index in attachments.indices where attachments[index].name == "bridge" { attachments[index].name = ClusterNetwork.default.name }
     spec.task.networks = attachments == [NetworkAttachment(name: ClusterNetwork.default.name)] ? [] : attachments.keepingLast { $0.name }
   }
 
+  /// Docker publishes ports through one network: of those that are not internal, the one with the highest
+  /// `gw_priority`, and then the first by name.
+  private mutating func setHostAddress(_ networks: [String], priorities: [Int], _ value: DocumentValue?) {
+    let routed = zip(networks, priorities).filter { name, _ in resources.networks[name]?.isInternal != true }
+    let highest = routed.map { _, priority in priority }.max()
+    let preferred = routed.compactMap { name, priority in priority == highest ? name : nil }
+    guard let gateway = preferred.min() ?? networks.min() else { return }
+    hostAddress = resources.networks[gateway]?.hostAddress ?? ""
+    let isAnyBound = networks.contains { resources.networks[$0]?.hostAddress.isEmpty == false }
+    if hostAddress.isEmpty, isAnyBound, let value {
+      reading.warn(value, "publishes through \(gateway), which has no host_binding_ipv4; give private ports an address")
+    }
+  }
+
+  /// - Returns: nil if it is empty or left out.
+  private func fixedAddress(_ value: DocumentValue, in name: String) throws -> IPv4Address? {
+    let text = try value.text()
+    if text.isEmpty { return nil }
+    guard let address = IPv4Address(text) else {
+      throw value.error("'\(text)' is not an IPv4 address; use for example 172.20.0.5")
+    }
+    guard let obstacle = obstacle(to: address, in: name) else { return address }
+    try reading.leaveOut(value, obstacle)
+    return nil
+  }
+
+  private func obstacle(to address: IPv4Address, in name: String) -> String? {
+    if isGlobal || replicas ?? 1 > 1 { return "several tasks cannot share it; run one replica, or use the name \(key)" }
+    // The file does not have the subnet of an external network.
+    guard let network = resources.networks[name] else { return nil }
+    guard network.isSupported else { return "an address of the LAN needs network_mode: host" }
+    guard let subnet = network.subnets.first(where: { $0.contains(address) }) else {
+      return "it is in no subnet of network \(name); add its subnet under ipam.config"
+    }
+    let isReserved = address == subnet.network || address == subnet[subnet.count - 1]
+    return isReserved ? "it is the network or broadcast address of \(subnet); choose another" : nil
+  }
+
   private func attachment(_ entry: DocumentValue.Entry) throws -> NetworkAttachment {
     var attachment = NetworkAttachment(name: try resources.name(of: .network, entry.key, at: entry.keyPlace))
-    let addresses = ["ipv4_address", "ipv6_address", "link_local_ips", "mac_address"]
+    let addresses = ["ipv6_address", "link_local_ips", "mac_address"]
     // A task has one interface, in however many networks it is.
-    let moot = ["priority", "gw_priority", "driver_opts"]
+    let moot = ["priority", "gw_priority"]
     for field in try entry.value.fields() {
       switch field.key {
       case "aliases": attachment.aliases = try field.value.texts().keepingLast { $0 }
+      case "ipv4_address": attachment.address = try fixedAddress(field.value, in: attachment.name)
+      case "driver_opts": reading.warn(field.value, "has no effect: a task has one interface, eth0; use sysctls")
       case "interface_name": reading.leaveOut(field, "a task has one interface, eth0")
       case let key where addresses.contains(key): reading.leaveOut(field, Self.fixedAddresses)
       case let key where moot.contains(key): break
-      default: throw DocumentError.unknown(field, ["aliases", "interface_name"] + addresses + moot)
+      default:
+        let keys = ["aliases", "ipv4_address", "driver_opts", "interface_name"]
+        throw DocumentError.unknown(field, keys + addresses + moot)
       }
     }
     return attachment

@@ -45,6 +45,17 @@ extension ComposeService {
     "logging": { try $0.setLogging($1) },
   ]
 
+  /// `warren apply` accepts these keys and sets nothing.
+  static let stackSetters: [String: Setter] = [
+    "cpu_shares": { service, value in
+      // The kernel's range, to which Docker also rounds.
+      let shares = try value.integer()
+      service.options.cpuShares = shares == 0 ? 0 : min(max(shares, 2), 262_144)
+    },
+    "memswap_limit": { $0.options.memorySwapBytes = try $1.text() == "-1" ? -1 : $1.text(ByteSize.parse) },
+    "oom_score_adj": { $0.options.oomScoreAdjust = try $1.integer(-1000...1000) },
+  ]
+
   enum KeyRule {
     case accepted
     case noted(String)
@@ -53,6 +64,7 @@ extension ComposeService {
   }
 
   static let otherKeys: [String: KeyRule] = [
+    "environment": .accepted, "env_file": .accepted,
     "profiles": .accepted, "attach": .accepted, "develop": .accepted, "pull_refresh_after": .accepted, "cpu_period": .accepted,
     "annotations": .noted("use labels"), "isolation": .noted("it is for Windows"), "cpu_count": .noted("it is for Windows"),
     "cpu_percent": .noted("it is for Windows"), "cpu_shares": .noted("CPU time is shared by deploy.resources.reservations.cpus"),
@@ -66,14 +78,13 @@ extension ComposeService {
     "blkio_config": .unsupported("put the data on a disk of its own"), "storage_opt": .unsupported("use read_only and a tmpfs with a size"),
     "oom_kill_disable": .unsupported("raise mem_limit"), "gpus": .unsupported(gpuHint), "mac_address": .unsupported("use network_mode: host"),
     "uts": .unsupported("use hostname: \"{{.Node.Hostname}}\""), "credential_spec": .unsupported("it is for Windows; use a secret"),
-    "post_start": .unsupported("run it from the entrypoint"), "pre_stop": .unsupported("handle stop_signal in the entrypoint"),
     "provider": .unsupported("run it as a service with an image"), "models": .unsupported("run the model's server as a service"),
     "use_api_socket": .unsupported("mount the socket under volumes"),
   ]
 
   static let gpuHint = "name the GPU's files under devices, and its nodes with a constraint"
 
-  private var options: ContainerOptions {
+  var options: ContainerOptions {
     get { spec.task.container.options }
     set { spec.task.container.options = newValue }
   }
@@ -103,7 +114,8 @@ extension ComposeService {
     let text = SecurityOptionText.canonical(try value.text())
     switch text.keyAndValue {
     case ("no-new-privileges", let flag): spec.task.container.allowNewPrivileges = try !flag.isEmpty && !value.replaced(by: .text(flag)).flag()
-    case ("label", _): reading.note(value, "has no effect with label: containers get no SELinux label")
+    case ("label", "disable"): break
+    case ("label", _): reading.warn(value, "has no effect with label: containers get no SELinux label")
     case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _):
       spec.task.container.options.securityOptions.append(text)
     default: try reading.leaveOut(value, "use the default seccomp profile, or seccomp=unconfined")
@@ -113,7 +125,8 @@ extension ComposeService {
   private mutating func setLogging(_ value: DocumentValue) throws {
     for field in try value.fields() {
       switch field.key {
-      case "driver" where try field.value.text() == "none": reading.note(field.value, "has no effect: logs are kept, up to max-size")
+      case "driver" where try field.value.text() == "none":
+        reading.warn(field.value, "has no effect: logs are kept, up to max-size")
       case "driver":
         if ["json-file", "local", ""].contains(try field.value.text()) { break }
         return try reading.leaveOut(field.value, "logs stay on the node; read or forward them with 'warren service logs -f'")

@@ -5,19 +5,19 @@ extension ComposeService {
   static let setters: [String: Setter] = [
     "image": { $0.spec.task.container.image = try $1.text() },
     "build": { $0.build = try ImageBuild($1, $0.reading) },
-    "command": { $0.spec.task.container.args = try words($1) },
+    "command": { $0.spec.task.container.args = try ComposeCommand.words(of: $1, $0.reading) },
     "entrypoint": { service, value in
-      let words = try words(value)
+      let words = try ComposeCommand.words(of: value, service.reading)
       service.spec.task.container.entrypoint = words == [""] ? [] : words
     },
-    "environment": { $0.spec.task.container.env += try variables(try $1.pairs(), $1.scope) },
-    "env_file": { $0.spec.task.container.env += try $1.listOrOne().flatMap(environmentFile) },
     "labels": { $0.spec.labels.merge(try labels($1)) { $1 } },
     "label_file": { service, value in
-      for label in try value.listOrOne().flatMap(environmentFile) { service.spec.labels[label.keyAndValue.key] = label.keyAndValue.value }
+      service.spec.labels.merge(try ComposeEnvironment.variables(inFiles: value).map(\.keyAndValue)) { $1 }
     },
     "ports": { service, value in
-      let ports = try value.list().flatMap { try ComposePort($0).ports(in: service.spec.task.network, service.reading) }
+      let ports = try value.list().flatMap {
+        try ComposePort($0).ports(in: service.spec.task.network, defaultAddress: service.hostAddress, service.reading)
+      }
       // Files name a port once for 0.0.0.0 and once for [::].
       service.spec.task.ports = ports.keepingLast {
         "\(["0.0.0.0", "::"].contains($0.hostIP) ? "" : $0.hostIP) \($0.hostPort) \($0.containerPort) \($0.transport)"
@@ -54,6 +54,8 @@ extension ComposeService {
     "mem_reservation": { $0.spec.task.reservations.memoryBytes = try $1.text(ByteSize.parse) },
     "pids_limit": { $0.spec.task.pidsLimit = try $1.text(NumberText.pidsLimit) },
     "depends_on": { try $0.setDependencies($1) },
+    "post_start": { $0.spec.task.container.options.postStart = try $1.list().map($0.hook) },
+    "pre_stop": { $0.spec.task.container.options.preStop = try $1.list().map($0.hook) },
   ]
 
   mutating func setReplicas(_ value: DocumentValue) throws {
@@ -84,13 +86,15 @@ extension ComposeService {
       var dependency = Dependency(name: entry.key, place: entry.keyPlace)
       for field in try entry.value.fields() {
         switch field.key {
-        // A service counts as started when it is ready, where that is checked.
         case "condition":
-          dependency.hasToComplete = try field.value.choice([
-            ("service_started", false), ("service_healthy", false), ("service_completed_successfully", true),
+          dependency.condition = try field.value.choice([
+            ("service_started", .started), ("service_healthy", .healthy),
+            ("service_completed_successfully", .completed),
           ])
         case "required": dependency.isRequired = try field.value.flag()
-        case "restart": if try field.value.flag() { reading.note(field.value, "has no effect: \(entry.key) keeps its address when it is updated") }
+        case "restart":
+          guard try field.value.flag() else { break }
+          reading.warn(field.value, "has no effect: \(key) runs on when \(entry.key) is updated, and must reconnect")
         default: throw DocumentError.unknown(field, ["condition", "required", "restart"])
         }
       }
@@ -111,10 +115,15 @@ extension ComposeService {
         case "target": reference.target = try field.value.text()
         case "uid": reference.uid = UInt32(try field.value.integer())
         case "gid": reference.gid = UInt32(try field.value.integer())
-        case "mode": reference.mode = try field.value.fileMode(atMost: 0o777)
+        case "mode":
+          reference.mode = try field.value.fileMode(atMost: 0o777)
+          guard field.value.isLiteral, ["400", "440", "444", "500"].contains(try field.value.text()) else { break }
+          let octal = String(reference.mode, radix: 8)
+          reading.warn(field.value, "is a decimal number, which means 0\(octal); write 0\(reference.mode)")
         default: throw DocumentError.unknown(field, ["source", "target", "uid", "gid", "mode"])
         }
       }
+      if reading.isStack, reference.mode & 0o004 == 0 { reference.isOwnedByUser = try item.field("uid") == nil }
       reference.target = reading.reader.absolute(reference.target.hasPrefix("/") ? reference.target : directory + reference.target)
       return reference
     }.keepingLast { $0.target }
@@ -125,37 +134,24 @@ extension ComposeService {
     return (parts.first ?? "", parts.last ?? "")
   }
 
-  private static func words(_ value: DocumentValue) throws -> [String] {
-    value.isList ? try value.texts() : try value.text(ShellWords.split)
-  }
-
-  private static func environmentFile(_ value: DocumentValue) throws -> [String] {
-    var (path, isRequired, isRaw) = (value.isMapping ? nil : value, true, false)
-    for field in value.isMapping ? try value.fields() : [] {
+  private func hook(_ value: DocumentValue) throws -> LifecycleHook {
+    var hook = LifecycleHook(command: [])
+    for field in try value.fields() {
       switch field.key {
-      case "path": path = field.value
-      case "required": isRequired = try field.value.flag()
-      case "format": isRaw = try field.value.choice([("raw", true)])
-      default: throw DocumentError.unknown(field, ["path", "required", "format"])
+      case "command": hook.command = try ComposeCommand.words(of: field.value, reading)
+      case "user": hook.user = try field.value.text()
+      case "privileged": hook.isPrivileged = try field.value.flag()
+      case "working_dir": hook.workingDirectory = try field.value.text()
+      case "environment": hook.env = try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope)
+      default: throw DocumentError.unknown(field, ["command", "user", "privileged", "working_dir", "environment"])
       }
     }
-    guard let path else { throw value.error("'env_file' has no path; give one with path: FILE") }
-    guard let entries = try path.scope?.environment(in: try path.path(), isRaw: isRaw, path.place) else {
-      if !isRequired { return [] }
-      throw path.error("the file \(try path.text()) does not exist; it is looked for beside the Compose file; create it, or write required: false")
-    }
-    return try variables(entries.map { ($0.key, $0.value, path.place) }, path.scope)
+    if hook.command.isEmpty { throw value.error("'\(value.name)' has no command; give one with command: PROGRAM") }
+    return hook
   }
 
-  /// A key alone takes the value that the environment has, and is left out if that has none.
-  static func variables(_ pairs: [(key: String, value: String?, place: Place)], _ scope: ComposeScope?) throws -> [String] {
-    try pairs.compactMap { key, value, place in
-      guard let value = value ?? scope?.variables.lookup(key) else { return nil }
-      do { return try KeyValue.parseEnvironment("\(key)=\(value)") } catch { throw DocumentError(place, "\(error)") }
-    }
-  }
-
+  /// Leaves out a label without a key, which is what `- ${OPTIONAL_LABEL}` becomes.
   static func labels(_ value: DocumentValue) throws -> [String: String] {
-    Dictionary(try value.pairs().map { ($0.key, $0.value ?? "") }) { $1 }
+    Dictionary(try value.pairs().filter { !$0.key.isEmpty }.map { ($0.key, $0.value ?? "") }) { $1 }
   }
 }

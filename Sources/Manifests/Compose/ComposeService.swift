@@ -5,16 +5,20 @@ struct ComposeService {
   typealias Setter = @Sendable (inout ComposeService, DocumentValue) throws -> Void
 
   struct Dependency {
+    enum Condition { case started, healthy, completed }
+
     let name: String
     let place: Place
     var isRequired = true
-    var hasToComplete = false
+    var condition = Condition.started
   }
 
   /// Its name in the file.
   let key: String
   let place: Place
   let resources: ComposeResources
+  /// It is in a stack and has no `deploy` settings but `resources`. Other services have the life cycle of Swarm.
+  let followsCompose: Bool
   var spec: ServiceSpec
   var replicas: Int?
   var isGlobal = false
@@ -22,6 +26,8 @@ struct ComposeService {
   var isJob = false
   var statesRestart = false
   var containerName = ""
+  /// Where ports that name no address are published. Empty for all addresses.
+  var hostAddress = ""
   var links: [(service: String, alias: String)] = []
   /// A service's key, or its `container_name`.
   var networkOwner: (name: String, place: Place)?
@@ -32,17 +38,28 @@ struct ComposeService {
   var reading: ComposeReading { resources.reading }
 
   /// These are read last and in this order, because they override others or depend on them.
-  private static let lateKeys = ["environment", "labels", "deploy", "networks", "ports"]
+  private static let lateKeys = ["labels", "deploy", "networks", "ports"]
 
   init(_ entry: DocumentValue.Entry, _ resources: ComposeResources) throws {
     if entry.value.isNull { throw DocumentError(entry.keyPlace, "service \(entry.key) is empty; give it an image at least") }
     (key, place, self.resources) = (entry.key, entry.keyPlace, resources)
     spec = ServiceSpec(name: resources.scoped(entry.key), task: TaskSpec(container: ContainerSpec(image: "")))
+    let deploy = try entry.value.field("deploy")?.fields() ?? []
+    followsCompose = resources.reading.isStack && deploy.allSatisfy { $0.key == "resources" }
+    options.keepsFiles = followsCompose
+    spec.task.container.allowNewPrivileges = followsCompose
+    let environment = try ComposeEnvironment(of: entry.value, reading)
+    spec.task.container.env = environment.variables
+    options.unsetEnv = environment.unset
     let fields = try entry.value.fields()
     for field in fields where !Self.lateKeys.contains(field.key) { try read(field, of: entry.value) }
     for key in Self.lateKeys {
       let value = fields.first { $0.key == key }?.value
       if key == "networks" { try setNetworks(value) } else if let value { try Self.setters[key]?(&self, value) }
+    }
+    if options.memorySwapBytes != 0, spec.task.limits.memoryBytes == 0 {
+      options.memorySwapBytes = 0
+      if let value = try entry.value.field("memswap_limit") { reading.note(value, "has no effect without mem_limit") }
     }
     if reading.set.stack != nil, try entry.value.entries().first(where: { $0.key == "x-warren-host-socket" })?.value.flag() != true {
       try replaceDockerSocket(in: entry.value)
@@ -63,6 +80,7 @@ struct ComposeService {
 
   private mutating func read(_ field: DocumentValue.Entry, of service: DocumentValue) throws {
     if let set = Self.setters[field.key] ?? Self.optionSetters[field.key] { return try set(&self, field.value) }
+    if reading.isStack, let set = Self.stackSetters[field.key] { return try set(&self, field.value) }
     if field.key == "cpu_quota" {
       let (quota, period) = (try field.value.integer(-1...Int(Int32.max)), try service.field("cpu_period")?.integer(1000...1_000_000))
       if quota > 0 { spec.task.limits.nanoCPUs = Int64(quota) * 1_000_000_000 / Int64(period ?? 100_000) }
@@ -81,6 +99,13 @@ struct ComposeService {
     }
   }
 
+  /// In Compose a link also orders the start. Swarm ignores links, so its files may link in a cycle.
+  private func linkDependencies(among siblings: ComposeSiblings) -> [Dependency] {
+    guard followsCompose, !siblings.linksFormCycle else { return [] }
+    let names = Set(links.map(\.service)).subtracting(dependencies.map(\.name))
+    return names.sorted().filter { siblings.namesByKey[$0] != nil }.map { Dependency(name: $0, place: place) }
+  }
+
   func declared(among siblings: ComposeSiblings, project: ComposeProject) throws -> DeclaredService {
     var (spec, build) = (spec, build)
     build?.repository = "localhost/" + "\(project.name) \(key)".lowercased().split { !$0.isLetter && !$0.isNumber }.joined(separator: "-")
@@ -92,7 +117,6 @@ struct ComposeService {
       throw DocumentError(place, "service \(key) is global and has replicas; it is one task on every node; leave one of the two out")
     }
     spec.mode = isGlobal ? .global : .replicated(replicas: replicas ?? 1)
-    spec.task.container.env = spec.task.container.env.keepingLast { $0.keyAndValue.key }
     spec.task.networkAliases = aliases(among: siblings)
     let volumes = volumes.keepingLast { $0.mount.target }
     spec.task.container.mounts = volumes.map(\.mount)
@@ -104,8 +128,10 @@ struct ComposeService {
     if isJob || siblings.awaitedJobs.contains(key) {
       // It could never complete if it were restarted after a success.
       if spec.task.restart.condition == .any { spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none }
+    } else if followsCompose, !statesRestart {
+      spec.task.restart.condition = .onFailure
     }
-    for dependency in dependencies {
+    for dependency in dependencies + linkDependencies(among: siblings) {
       if dependency.isRequired, siblings.namesByKey[dependency.name] == nil {
         let reason =
           siblings.allKeys.contains(dependency.name)
@@ -113,7 +139,11 @@ struct ComposeService {
         throw DocumentError(dependency.place, "service \(key) depends on '\(dependency.name)', \(reason), or leave it out")
       }
       spec.startsAfter.append(resources.scoped(dependency.name))
-      if dependency.hasToComplete { spec.startsAfterCompletion.append(resources.scoped(dependency.name)) }
+      switch dependency.condition {
+      case .started: if reading.isStack { spec.startsAfterStart.append(resources.scoped(dependency.name)) }
+      case .healthy: break
+      case .completed: spec.startsAfterCompletion.append(resources.scoped(dependency.name))
+      }
     }
     let localTargets = Set(volumes.filter(\.isLocal).map(\.mount.target))
     var declared = DeclaredService(spec: spec, place: place, build: build, localTargets: localTargets, project: project)

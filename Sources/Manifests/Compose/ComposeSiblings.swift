@@ -9,16 +9,20 @@ struct ComposeSiblings {
   private(set) var awaitedJobs: Set<String> = []
   /// Includes the services whose profiles are not selected.
   let allKeys: Set<String>
+  /// Together with `depends_on`.
+  let linksFormCycle: Bool
 
   init(_ enabled: [ComposeService], allKeys: Set<String>) {
     self.allKeys = allKeys
+    let edges = enabled.map { ($0.key, $0.links.map(\.service) + $0.dependencies.map(\.name)) }
+    linksFormCycle = DependencyCycle.member(among: enabled.map(\.key), edges: Dictionary(edges) { $1 }) != nil
     for service in enabled {
       namesByKey[service.key] = service.spec.name
       if !service.containerName.isEmpty, namesByContainerName[service.containerName] == nil {
         namesByContainerName[service.containerName] = service.spec.name
       }
       for link in service.links { linkAliases[link.service, default: []].append(link.alias) }
-      awaitedJobs.formUnion(service.dependencies.filter(\.hasToComplete).map(\.name))
+      awaitedJobs.formUnion(service.dependencies.filter { $0.condition == .completed }.map(\.name))
     }
   }
 }

@@ -88,11 +88,16 @@ struct ComposeVolume {
 }
 
 extension DocumentValue {
-  /// Octal with a leading zero, and decimal without, as in YAML. `1777` can only have been meant as octal.
+  /// Whether YAML reads it as a number or a truth value, if it looks like one: it has no quotes and no variable.
+  var isLiteral: Bool { node.scalar.map { $0.style == .plain && !$0.string.contains("$") } ?? false }
+
+  /// A string is octal, and a number is decimal unless it has a leading zero. What is valid in only one base, such as
+  /// `1777` or `"288"`, is read in that.
   func fileMode(atMost limit: UInt32) throws -> UInt32 {
     let text = try text().replacing("0o", with: "0")
-    if !text.hasPrefix("0"), let mode = UInt32(text), mode <= 0o1777, mode <= limit { return mode }
-    if let mode = UInt32(text, radix: 8), mode <= limit { return mode }
+    let octal = UInt32(text, radix: 8)
+    let decimal = UInt32(text).flatMap { text.hasPrefix("0") || $0 > 0o1777 ? nil : $0 }
+    for case let mode? in isLiteral ? [decimal, octal] : [octal, decimal] where mode <= limit { return mode }
     throw error("'\(text)' is no value of '\(name)'; use an octal mode such as 0440")
   }
 }

@@ -21,11 +21,12 @@ package struct ImageBuild: Sendable {
         arguments.append("--file=\(isRemote || file.hasPrefix("/") ? file : "\(context)/\(file)")")
       case "dockerfile_inline": inlineDockerfile = try field.value.text()
       case "args":
-        for (key, value) in try ComposeService.variables(try field.value.pairs(), field.value.scope).map(\.keyAndValue) {
+        for (key, value) in try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope).map(\.keyAndValue) {
           arguments.append("--build-arg=\(key)")
           environment[key] = value
         }
-      case "labels": arguments += try field.value.pairs().map { "--label=\($0.key)=\($0.value ?? "")" }
+      case "labels":
+        arguments += try field.value.pairs().filter { !$0.key.isEmpty }.map { "--label=\($0.key)=\($0.value ?? "")" }
       case "target", "network", "shm_size": arguments.append("--\(field.key.replacing("_", with: "-"))=\(try field.value.text())")
       case "no_cache", "pull": if try field.value.flag() { arguments.append("--" + field.key.replacing("_", with: "-")) }
       case "context", "cache_from", "cache_to", "tags", "platforms", "isolation", "provenance", "sbom": break

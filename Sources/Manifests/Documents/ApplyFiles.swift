@@ -52,6 +52,11 @@ package enum ApplyFiles {
     return slash == path.startIndex ? "/" : String(path[..<slash])
   }
 
+  static func isDirectory(_ path: String) -> Bool {
+    var isDirectory: ObjCBool = false
+    return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && isDirectory.boolValue
+  }
+
   private static func source(_ path: String) throws(WarrenError) -> DocumentSource {
     guard let bytes = try bytes(of: path) else {
       throw WarrenError(.invalidArgument, "\(path) does not exist; give a file, a directory, or - for standard input")
@@ -62,8 +67,7 @@ package enum ApplyFiles {
 
   /// The files in a directory, in the order of their names; hidden ones are left out.
   private static func files(at path: String) throws(WarrenError) -> [String] {
-    var isDirectory: ObjCBool = false
-    guard path != "-", FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory), isDirectory.boolValue else { return [path] }
+    guard path != "-", isDirectory(path) else { return [path] }
     let names: [String]
     do { names = try FileManager.default.contentsOfDirectory(atPath: path) } catch {
       throw WarrenError(.invalidArgument, "the directory \(path) cannot be read; \(error.localizedDescription); look at its permissions")

@@ -7,6 +7,7 @@ package struct DocumentReader {
   let environment: (String) -> String?
   /// Nil when there is no such file.
   let readFile: (String) throws(WarrenError) -> [UInt8]?
+  var isDirectory: (String) -> Bool = { _ in false }
   var workingDirectory = "/"
   /// Instead of the `.env` beside a Compose file.
   package var environmentFiles: [String] = []
@@ -17,7 +18,7 @@ package struct DocumentReader {
   package static var system: DocumentReader {
     DocumentReader(
       environment: { name in getenv(name).map { String(cString: $0) } }, readFile: ApplyFiles.bytes(of:),
-      workingDirectory: FileManager.default.currentDirectoryPath)
+      isDirectory: ApplyFiles.isDirectory, workingDirectory: FileManager.default.currentDirectoryPath)
   }
 
   /// Each document by itself, with the names that it has.

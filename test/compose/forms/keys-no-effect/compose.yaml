@@ -10,15 +10,12 @@ services:
     cgroup: private
     cpu_count: 2
     cpu_percent: 50
-    cpu_shares: 512
     develop: {watch: [{path: ., action: rebuild}]}
     external_links: [other]
     isolation: default
     logging: {driver: json-file, options: {compress: "true"}}
     mem_swappiness: 10
-    memswap_limit: 1g
     networks: {default: {priority: 1, gw_priority: 2, driver_opts: {key: value}}}
-    oom_score_adj: 100
     ports: [{target: 80, published: 8002, name: web, app_protocol: http}]
     pull_refresh_after: 1h
     runtime: runc

@@ -1,0 +1,68 @@
+/// The variables of a service: its `env_file`s in order, then its `environment`.
+struct ComposeEnvironment {
+  /// `KEY=VALUE`, each key once.
+  let variables: [String]
+  /// The keys of `environment` that have no value, neither there nor in the project's environment.
+  let unset: [String]
+
+  init(of service: DocumentValue, _ reading: ComposeReading) throws {
+    let stated = try service.field("environment")
+    let pairs = try stated?.pairs() ?? []
+    let own = try Self.variables(pairs, stated?.scope)
+    // Under `warren apply`, a reference in an env file keeps meaning that file's own variable.
+    let values: [String: String] = reading.isStack ? Dictionary(own.map(\.keyAndValue)) { $1 } : [:]
+    let fromFiles = try service.field("env_file").map { try Self.variables(inFiles: $0, stated: values) } ?? []
+    let names = pairs.map(\.key).filter { !$0.isEmpty && $0.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7f } }
+    let unset = Set(reading.isStack ? names.filter { values[$0] == nil } : [])
+    variables = (fromFiles + own).keepingLast { $0.keyAndValue.key }.filter { !unset.contains($0.keyAndValue.key) }
+    self.unset = unset.sorted()
+  }
+
+  /// A key alone takes the value that the environment has, and is left out if that has none.
+  static func variables(
+    _ pairs: [(key: String, value: String?, place: Place)], _ scope: ComposeScope?
+  ) throws -> [String] {
+    try pairs.compactMap { key, value, place in
+      guard let value = value ?? scope?.variables.lookup(key) else { return nil }
+      do { return try KeyValue.parseEnvironment("\(key)=\(value)") } catch { throw DocumentError(place, "\(error)") }
+    }
+  }
+
+  /// Reads `env_file` or `label_file`. A `$VAR` in a file comes from the project's environment, else from `stated`,
+  /// else from the lines and files before it.
+  static func variables(inFiles files: DocumentValue, stated: [String: String] = [:]) throws -> [String] {
+    var result: [String] = []
+    var earlier: [String: String] = [:]
+    for file in try files.listOrOne() {
+      let variables = try variables(inFile: file, stated: stated, earlier: earlier)
+      earlier.merge(variables.map(\.keyAndValue)) { $1 }
+      result += variables
+    }
+    return result
+  }
+
+  private static func variables(
+    inFile file: DocumentValue, stated: [String: String], earlier: [String: String]
+  ) throws -> [String] {
+    var path = file.isMapping ? nil : file
+    var isRequired = true
+    var isRaw = false
+    for field in file.isMapping ? try file.fields() : [] {
+      switch field.key {
+      case "path": path = field.value
+      case "required": isRequired = try field.value.flag()
+      case "format": isRaw = try field.value.choice([("raw", true)])
+      default: throw DocumentError.unknown(field, ["path", "required", "format"])
+      }
+    }
+    guard let path else { throw file.error("'env_file' has no path; give one with path: FILE") }
+    let scope = path.scope?.fallingBack(on: stated)
+    guard let entries = try scope?.environment(in: try path.path(), isRaw: isRaw, after: earlier, path.place) else {
+      if !isRequired { return [] }
+      throw path.error(
+        "the file \(try path.text()) does not exist; it is looked for beside the Compose file; "
+          + "create it, or write required: false")
+    }
+    return try variables(entries.map { ($0.key, $0.value, path.place) }, path.scope)
+  }
+}

@@ -1,0 +1,4 @@
+services:
+  a:
+    image: box:1
+    labels: ["${OPTIONAL:-}", alone, empty=]
