@@ -37,18 +37,27 @@ struct ImageBuilder {
   /// Leaves `image.tar` in the directory.
   private static func build(_ build: ImageBuild, of service: String, with tool: String, in directory: String) async throws -> String {
     let what = "build the image of \(service)"
-    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments
+    let variables = try BuildArguments(build.variables, inherited: ProcessInfo.processInfo.environment)
+    var environment = variables.environment
+    // An attestation has the time of the build, and with Docker's containerd store it is part of the image's id.
+    // Unlike --provenance=false, the variable does no harm to a Docker without buildx.
+    environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1"
+    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments + variables.flags
     // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28 reuses
     // an ENV step when an argument in it has changed.
-    if tool != "docker" { arguments += ["--format=docker", "--layers=\(build.environment.isEmpty)"] }
+    if tool != "docker" { arguments += ["--format=docker", "--layers=\(build.variables.isEmpty)"] }
+    // The id that buildx reports is that of the image's configuration, by which the containerd store finds nothing.
+    let temporaryName = tool == "docker" ? "\(build.repository):building-\(UUID())" : nil
+    if let temporaryName { arguments.append("--tag=\(temporaryName)") }
     if let text = build.inlineDockerfile {
       try text.write(toFile: "\(directory)/Dockerfile", atomically: false, encoding: .utf8)
       arguments.append("--file=\(directory)/Dockerfile")
     }
-    try await LocalProgram.run(tool, arguments + [build.context], environment: build.environment, to: what)
+    try await LocalProgram.run(tool, arguments + [build.context], environment: environment, to: what)
     let id = String(try String(contentsOfFile: "\(directory)/id", encoding: .utf8).trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
     let (image, archive) = ("\(build.repository):\(id.prefix(12))", "\(directory)/image.tar")
-    try await LocalProgram.run(tool, ["tag", id, image], to: what)
+    try await LocalProgram.run(tool, ["tag", temporaryName ?? id, image], to: what)
+    if let temporaryName { try await LocalProgram.run(tool, ["rmi", temporaryName], to: what) }
     try await LocalProgram.run(
       tool, tool == "buildah" ? ["push", "-q", id, "docker-archive:\(archive):\(image)"] : ["save", "-o", archive, image], to: what)
     return image

@@ -57,6 +57,9 @@ struct ComposeService {
       let value = fields.first { $0.key == key }?.value
       if key == "networks" { try setNetworks(value) } else if let value { try Self.setters[key]?(&self, value) }
     }
+    if let platform = try entry.value.field("platform")?.text(), platform.hasPrefix("linux/") {
+      build?.arguments.append("--platform=\(platform)")
+    }
     if options.memorySwapBytes != 0, spec.task.limits.memoryBytes == 0 {
       options.memorySwapBytes = 0
       if let value = try entry.value.field("memswap_limit") { reading.note(value, "has no effect without mem_limit") }

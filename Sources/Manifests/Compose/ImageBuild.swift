@@ -4,9 +4,9 @@ package struct ImageBuild: Sendable {
   package internal(set) var repository = ""
   /// An absolute path or a URL.
   package let context: String
-  package private(set) var arguments: [String] = []
-  /// The values of the build arguments, which may be secret and so stay out of `arguments`.
-  package private(set) var environment: [String: String] = [:]
+  package internal(set) var arguments: [String] = []
+  /// The build arguments, which may be secret and so stay out of `arguments`.
+  package private(set) var variables: [String: String] = [:]
   package private(set) var inlineDockerfile: String?
 
   init(_ value: DocumentValue, _ reading: ComposeReading) throws {
@@ -21,15 +21,16 @@ package struct ImageBuild: Sendable {
         arguments.append("--file=\(isRemote || file.hasPrefix("/") ? file : "\(context)/\(file)")")
       case "dockerfile_inline": inlineDockerfile = try field.value.text()
       case "args":
-        for (key, value) in try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope).map(\.keyAndValue) {
-          arguments.append("--build-arg=\(key)")
-          environment[key] = value
-        }
+        let values = try ComposeEnvironment.variables(try field.value.pairs(), field.value.scope)
+        variables = Dictionary(values.map(\.keyAndValue)) { $1 }
       case "labels":
         arguments += try field.value.pairs().filter { !$0.key.isEmpty }.map { "--label=\($0.key)=\($0.value ?? "")" }
       case "target", "network", "shm_size": arguments.append("--\(field.key.replacing("_", with: "-"))=\(try field.value.text())")
       case "no_cache", "pull": if try field.value.flag() { arguments.append("--" + field.key.replacing("_", with: "-")) }
-      case "context", "cache_from", "cache_to", "tags", "platforms", "isolation", "provenance", "sbom": break
+      case "context", "cache_from", "cache_to", "isolation", "provenance", "sbom": break
+      case "tags": reading.warn(field.value, "has no effect: other services use this build by its service's image")
+      case "platforms":
+        reading.warn(field.value, "has no effect: the image is built for the service's platform, or this machine's")
       case "additional_contexts", "secrets", "ssh", "extra_hosts", "entitlements", "privileged", "ulimits":
         reading.leaveOut(field, "build the image yourself, load it with 'warren image load', and name it with image")
       default:

@@ -64,7 +64,7 @@ struct ComposeFormsTests {
     let expected = try #require((config["services"] as? [String: Object])?[key]?["build"] as? Object)
     let context = try #require(expected["context"] as? String)
     let variables = expected["args"] as? [String: String] ?? [:]
-    var arguments = variables.keys.map { "--build-arg=\($0)" }
+    var arguments: [String] = []
     for (key, value) in expected {
       let option = "--" + key.replacing("_", with: "-")
       switch key {
@@ -77,7 +77,7 @@ struct ComposeFormsTests {
     }
     #expect(build.context == context)
     #expect(build.arguments.sorted() == arguments.sorted())
-    #expect(build.environment == variables)
+    #expect(build.variables == variables)
     #expect(build.inlineDockerfile == expected["dockerfile_inline"] as? String)
   }
 }
