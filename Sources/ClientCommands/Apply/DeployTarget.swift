@@ -53,10 +53,18 @@ struct DeployTarget {
     return adapted
   }
 
+  /// Nil also while this machine's node is too old to mount the originals of copies.
+  private var home: LocalPaths.Home? {
+    guard let node = nodes.first(where: { $0.id == localNode }), node.description.featureLevel >= .compose,
+      nodes.managersSupport(.compose)
+    else { return nil }
+    return LocalPaths.Home(node: node.id, isOnlyWorker: nodes.count { $0.roles.contains(.worker) } == 1)
+  }
+
   private func adaptPaths(of declared: DocumentSet) throws -> Adapted {
     var declared = declared
     if localNode == nil { declared.noteAbsolutePathsOfProject() }
-    let paths = LocalPaths(declared, records: keepsDataRecords ? recordedPaths : nil)
+    let paths = LocalPaths(declared, records: keepsDataRecords ? recordedPaths : nil, home: home)
     if keepsDataRecords { return Adapted(set: paths.set, paths: paths.mounted) }
     let placement = try LegacyPathPlacement(
       paths, localNode: localNode?.rawValue, deployed: services.mapValues(\.service.spec), filledVolumes: filledVolumes)

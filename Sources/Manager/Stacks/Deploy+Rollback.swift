@@ -33,6 +33,9 @@ extension Deploy {
       service.followReplacedPaths(ofStack: stack.name, in: view)
       return service
     }
+    for index in services.indices {
+      remarks += services[index].dropLivePaths(changedFrom: target, to: current)
+    }
     // A service that was only given the stack's label is no part of any deploy.
     let deployed = current?.images ?? [:]
     let others = view.services(ofStack: stack.name).map(\.spec.name).filter { deployed[$0] == nil }

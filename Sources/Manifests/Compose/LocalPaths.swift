@@ -1,4 +1,5 @@
 package import ClusterModel
+import Foundation
 
 /// Turns the small read-only relative paths of Compose files into configs: docs/guides/compose.md has the rules.
 package struct LocalPaths {
@@ -11,6 +12,18 @@ package struct LocalPaths {
   package private(set) var mounted: [RelativePath] = []
   private var secretNames: Set<String>
   private var secretBytes: Int
+  private let home: Home?
+
+  /// The node on this machine, which mounts the originals of a stack's copies.
+  package struct Home {
+    let node: NodeID
+    let isOnlyWorker: Bool
+
+    package init(node: NodeID, isOnlyWorker: Bool) {
+      self.node = node
+      self.isOnlyWorker = isOnlyWorker
+    }
+  }
 
   /// What the cluster has that bears on relative paths.
   package struct Records {
@@ -24,7 +37,8 @@ package struct LocalPaths {
   }
 
   /// - Parameter records: nil while the managers keep none.
-  package init(_ set: DocumentSet, records: Records? = nil) {
+  package init(_ set: DocumentSet, records: Records? = nil, home: Home? = nil) {
+    self.home = home
     self.set = set
     secretNames = Set(set.secrets.map(\.name))
     secretBytes = set.secrets.reduce(0) { $0 + $1.data.count }
@@ -97,6 +111,24 @@ package struct LocalPaths {
       if mode & 0o004 == 0 { (reference.uid, reference.gid, reference.mode) = (file.status.st_uid, file.status.st_gid, mode & 0o550) }
       set.services[use.service].spec.task.container.configs.append(reference)
     }
+    if set.stack != nil, let top = tree.items.first {
+      let copies = targets + files.map(\.path).filter(isVisible).map { use.mount.target + $0 }
+      addOriginal(of: use, top: top, copies: copies, covering: covering)
+    }
     return true
+  }
+
+  /// Lets this machine's node mount the path itself, and says where a copy is used.
+  /// - Parameter covering: the targets of the other mounts inside it.
+  private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
+    let asCopy = "travels as a copy, so later edits need another deploy"
+    guard let home else { return set.notes.append(use.remark(asCopy)) }
+    var path = LivePath(nodeID: home.node, source: use.mount.source, target: use.mount.target, copyTargets: copies)
+    if top.isDirectory { path.inode = UInt64(top.status.st_ino) }
+    if let missing = path.requiredPaths(among: covering).first(where: { access($0, F_OK) != 0 }) {
+      return set.notes.append(use.remark("\(asCopy); to mount the original, create the mount point \(missing)"))
+    }
+    set.services[use.service].spec.task.container.options.livePaths.append(path)
+    if !home.isOnlyWorker { set.notes.append(use.remark("is mounted on node \(home.node); to others it \(asCopy)")) }
   }
 }

@@ -13,6 +13,8 @@ package struct ContainerInputs: Sendable {
 
   /// In addition to the task's own.
   package var mounts: [Mount] = []
+  /// The originals that this node has. They replace their copies among the mounts.
+  package var livePaths: [LivePath] = []
   /// `KEY=VALUE`; these win over the task's own.
   package var env: [String] = []
   /// For the image's registry.

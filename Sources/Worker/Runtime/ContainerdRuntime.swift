@@ -129,6 +129,7 @@ package struct ContainerdRuntime: ContainerRuntime {
       TaskTemplate(task, on: ClusterNode(id: configuration.node, roles: [], description: configuration.machine)).expand)
     // Volumes are among the inputs, as bind mounts.
     recipe.spec.mounts = recipe.spec.mounts.filter { $0.kind != .volume } + inputs.mounts
+    for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     recipe.spec.env += inputs.env
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations

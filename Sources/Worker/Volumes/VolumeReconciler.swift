@@ -90,6 +90,7 @@ package struct VolumeReconciler: NodeReconciler {
       var inputs = request.inputs
       inputs.mounts += $0
       inputs.volumes = bindings
+      inputs.livePaths = try await livePaths(of: task, besides: inputs.mounts)
       for binding in task.paths + task.volumes { await note(binding) }
       return try await create(inputs)
     }
@@ -106,6 +107,25 @@ package struct VolumeReconciler: NodeReconciler {
       if Task.isCancelled { return }
       logger.warning("volume.path-not-noted", metadata: ["name": "\(binding.name)", "error": "\(error)"])
     }
+  }
+
+  /// An original that is gone, or whose file system does not answer, leaves the task with its copy.
+  private func livePaths(of task: ClusterTask, besides mounts: [Mount]) async throws -> [LivePath] {
+    let spec = task.spec.container
+    let targets = (spec.mounts + mounts).map(\.target) + spec.options.dockerAPIPaths
+    var found: [LivePath] = []
+    for path in spec.livePaths(on: task.nodeID) {
+      do {
+        for source in path.requiredPaths(among: targets) {
+          try await prepareSource(of: Mount(kind: .bind, source: source, target: path.target), in: spec)
+        }
+        found.append(path)
+      } catch {
+        try Task.checkCancellation()
+        logger.warning("volume.copy-used", metadata: ["task": "\(task.id)", "error": "\(error)"])
+      }
+    }
+    return found
   }
 
   private func prepareSource(of mount: Mount, in spec: ContainerSpec) async throws {
