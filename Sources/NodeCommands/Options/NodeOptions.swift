@@ -29,7 +29,7 @@ struct NodeOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Namespace in containerd (default: warren).", valueName: "name")) var containerdNamespace: String?
   @Option(help: ArgumentHelp("Has no effect: CNI plugins are not needed.", valueName: "path"), completion: .directory)
   var cniPath: [String] = []
-  @Option(help: ArgumentHelp("Addresses for containers outside the cluster network (default: 10.88.0.0/16).", valueName: "cidr")) var cniSubnet:
+  @Option(help: ArgumentHelp("Addresses for containers outside the cluster network (default: 10.87.0.0/16).", valueName: "cidr")) var cniSubnet:
     String?
   @Option(help: ArgumentHelp("Name of this node's bridge, and of its nftables tables (default: warren0).", valueName: "name")) var bridge: String?
   @Option(

@@ -77,6 +77,7 @@ struct DaemonConfiguration: Sendable {
     containerdNamespace = try Self.name(settings.containerdNamespace ?? "warren", option: "--containerd-namespace", longest: 76)
     meshPort = settings.meshPort
     if meshPort == 0 { throw WarrenError(.invalidArgument, "--mesh-port 0 is not a port; use 1 to 65535") }
+    // Nodes made by 0.2.0 or earlier have stored none; see `chooseSubnet`.
     subnet = settings.subnet ?? "10.88.0.0/16"
     try Self.check(subnet: subnet)
     bridge = try Self.name(settings.bridge ?? "warren0", option: "--bridge", longest: 15)
@@ -122,7 +123,7 @@ struct DaemonConfiguration: Sendable {
   private static func check(subnet: String) throws {
     let parts = subnet.split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, IPAddressText.isValid(String(parts[0])), !parts[0].contains(":"), let bits = Int(parts[1]), (8...29).contains(bits) else {
-      throw WarrenError(.invalidArgument, "--cni-subnet '\(subnet)' is not an IPv4 network of /8 to /29; use for example 10.88.0.0/16")
+      throw WarrenError(.invalidArgument, "--cni-subnet '\(subnet)' is not an IPv4 network of /8 to /29; use for example 10.87.0.0/16")
     }
   }
 }

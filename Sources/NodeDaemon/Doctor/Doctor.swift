@@ -11,7 +11,9 @@ package enum Doctor {
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {
     // Whoever may not read the directory is told about the defaults, and that root is needed.
-    let settings = said.completed(by: (try? DataDirectory(dataDir).settings()) ?? DaemonSettings())
+    let stored = try? DataDirectory(dataDir).settings()
+    var settings = said.completed(by: stored ?? DaemonSettings())
+    if stored == nil { settings.chooseSubnet() }
     let daemon = try DaemonConfiguration(nodeID: "doctor", dataDirectory: dataDir, settings: settings, hostname: DaemonConfiguration.hostname())
     let ports = daemon.metricsAddress.map { address in
       let host = IPAddressText.isValid(address.host) ? address.host : ""

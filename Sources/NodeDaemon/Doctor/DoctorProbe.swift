@@ -37,7 +37,9 @@ struct DoctorProbe: Sendable {
       runtimes: runtimes, tools: Set(tools),
       forwards: Self.text("/proc/sys/net/ipv4/ip_forward").hasPrefix("1"),
       hasBridge: access("/sys/class/net/\(network.bridge)", F_OK) == 0, subnetProblem: subnetProblem(),
-      sharesSubnetWithPodman: Self.program("podman") != nil && network.subnet.overlaps(Self.podmanSubnet), forwardFilters: await filters,
+      sharesSubnetWithPodman: ["podman", "buildah"].contains { Self.program($0) != nil }
+        && network.subnet.overlaps(Self.podmanSubnet),
+      forwardFilters: await filters,
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
       ports: ports.map { DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port)) }, disk: disk(),
       clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [], kernelWireGuard: await wireGuard,

@@ -16,8 +16,8 @@ extension DoctorRules {
     }
     if facts.sharesSubnetWithPodman {
       return .warning(
-        "container subnet", "overlaps no route of this machine yet, but podman, which is installed, has the same by default",
-        fix: "choose another with --cni-subnet, for example 10.99.0.0/16, if podman is used here")
+        "container subnet", "is also the default of buildah and podman, whose containers then have no network",
+        fix: "choose another with --cni-subnet, for example 10.87.0.0/16, if buildah or podman is used here")
     }
     return .ok("container subnet", "overlaps no route of this machine")
   }

@@ -33,6 +33,7 @@ struct NodeMembership: Sendable {
     let wanted = try options.nodeID.map { try DaemonConfiguration.nodeID($0) }
     let earlier = exists || isPrepared ? try directory.settings() : nil
     var settings = options.settings.completed(by: earlier ?? DaemonSettings())
+    if !exists, !isPrepared { settings.chooseSubnet(beside: options.clusterRange) }
     if case .join(_, let token?) = purpose { settings.joined = token.hash.rawValue }
     // Before anything is made: bad options must change nothing.
     let configured = { try DaemonConfiguration(nodeID: $0, dataDirectory: directory.path, settings: $1, hostname: hostname) }

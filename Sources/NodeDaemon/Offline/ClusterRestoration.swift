@@ -25,7 +25,8 @@ package struct ClusterRestoration: Sendable {
     let keys = try backup.sealingKeys()
     try Self.check(directory, takes: keys)
     let hostname = DaemonConfiguration.hostname()
-    let settings = options.settings
+    var settings = options.settings
+    settings.chooseSubnet(beside: before.cluster?.range)
     let nodeID = try DaemonConfiguration.nodeID(options.nodeID ?? hostname)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings, hostname: hostname)
     if let taken = before.node(nodeID), !taken.roles.contains(.manager) {

@@ -34,6 +34,7 @@ struct WorkerMembership: Sendable {
     // What an attempt to join was told that failed does not count for the next.
     let earlier = kept == nil ? DaemonSettings() : try directory.settings() ?? DaemonSettings()
     var settings = options.settings.completed(by: earlier)
+    if kept == nil { settings.chooseSubnet() }
     if !managers.isEmpty { settings.managers = managers }
     if let token { settings.joined = token.hash.rawValue }
     let configured = { try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: $0, hostname: hostname, isManager: false) }
