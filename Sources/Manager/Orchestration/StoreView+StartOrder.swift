@@ -17,11 +17,11 @@ extension StoreView {
   }
 
   private func startBlockers(of service: ClusterService) -> [ClusterService] {
-    guard service.waitsToStart || service.isUpdatingAfterJobs else { return [] }
+    guard service.waitsToStart || service.isUpdatingAfterJobs || service.isUpdatingInOrder else { return [] }
     let jobs = service.spec.startsAfterCompletion
-    return (service.waitsToStart ? service.spec.startsAfter : jobs).compactMap { name in
+    return service.spec.startsAfter.compactMap { name in
       guard let other = self.service(named: name), !other.deleting else { return nil }
-      if jobs.contains(name) ? hasCompleted(other) : hasStarted(other) { return nil }
+      if jobs.contains(name) ? hasCompleted(other) : isReady(other, for: service, as: name) { return nil }
       // Two changes at the same moment can make a ring that neither of them could see: nobody waits in it.
       return StartOrder.path(from: other.spec.name, to: service.spec.name, waiters) == nil ? other : nil
     }
@@ -32,16 +32,28 @@ extension StoreView {
     try StartOrder.refuseCycle(from: service.spec.name) { self.service(named: $0)?.spec.startsAfter ?? [] }
   }
 
-  /// All that it should run is up, or is done.
-  private func hasStarted(_ service: ClusterService) -> Bool {
+  /// An update waits only for a dependency that is being created or updated too.
+  private func isReady(_ other: ClusterService, for service: ClusterService, as name: String) -> Bool {
+    let isChanging = service.spec.task.followsCompose && (other.waitsToStart || other.rollout?.state == .running)
+    guard service.waitsToStart || isChanging else { return true }
+    let needsHealth = !service.spec.startsAfterStart.contains(name)
+    return hasStarted(other) { task in
+      (!isChanging || task.revision == other.revision) && (needsHealth ? task.hasStarted : task.hasRun)
+    }
+  }
+
+  /// Whether each of its slots has a task that `counts`.
+  private func hasStarted(_ service: ClusterService, counts: (ClusterTask) -> Bool) -> Bool {
     if service.waitsToStart { return false }
     let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
     switch service.spec.mode {
     case .replicated(let replicas):
       // Of a node that is down nobody knows whether it runs anything.
-      let started = wanted.filter { $0.hasStarted && ($0.status.state == .complete || $0.nodeID.flatMap(node)?.state != .down) }
+      let started = wanted.filter {
+        counts($0) && ($0.status.state == .complete || $0.nodeID.flatMap(node)?.state != .down)
+      }
       return Set(started.map(\.slot)).count >= replicas
-    case .global: return !wanted.isEmpty && wanted.allSatisfy(\.hasStarted)
+    case .global: return !wanted.isEmpty && wanted.allSatisfy(counts)
     }
   }
 
@@ -52,6 +64,6 @@ extension StoreView {
   }
 
   private func waiters(_ name: String) -> [String] {
-    service(named: name).flatMap { $0.waitsToStart ? $0.spec.startsAfter : nil } ?? []
+    service(named: name).flatMap { $0.waitsToStart || $0.isUpdatingInOrder ? $0.spec.startsAfter : nil } ?? []
   }
 }

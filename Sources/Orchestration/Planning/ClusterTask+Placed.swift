@@ -11,7 +11,10 @@ extension ClusterTask {
   package var isDone: Bool { status.state == .complete && desiredState == .running && slot > 0 }
 
   /// It serves, or has ended well and will not run again.
-  package var hasStarted: Bool { status.isUp || status.state == .complete }
+  package var hasStarted: Bool { status.isUp && !awaitsPostStart || status.state == .complete }
+
+  /// Its process has been started, whether or not it is healthy or still runs.
+  package var hasRun: Bool { status.state == .running ? !awaitsPostStart : status.lastExit != nil && !couldNotStart }
 
   /// Whether it takes up resources and host ports of its node.
   func isOccupying(_ node: NodeID) -> Bool { nodeID == node && isPlaced && !status.state.isTerminal }

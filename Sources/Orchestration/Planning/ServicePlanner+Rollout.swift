@@ -155,7 +155,7 @@ extension ServicePlanner {
           wakeAt = min(wakeAt ?? due, due)
           continue
         }
-        guard isUp(task), task.status.isStandby == task.isStandby else { continue }
+        guard isUp(task), !task.awaitsPostStart, task.status.isStandby == task.isStandby else { continue }
       default: continue
       }
       task.provenAt = now
@@ -209,6 +209,12 @@ extension ServicePlanner {
   /// Whether it runs for as long as it may take to become ready, and is not.
   private mutating func isLate(_ task: ClusterTask) -> Bool {
     guard task.status.state == .running, !task.status.isUp, task.nodeID.map(nodes.isUp) == true else { return false }
+    if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
+      // A Compose check says itself how long to wait. Where no old task serves, a pause would protect nothing, and
+      // would only fail the deploy of a database that is still importing.
+      let hasFallback = tasks.values.contains { $0.desiredState == .running && $0.revision != task.revision }
+      return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
+    }
     let due = task.ranFrom + max(service.rolloutPolicy.monitor, task.readinessCheck?.patience ?? .zero)
     if due > now { wakeAt = min(wakeAt ?? due, due) }
     return due <= now
@@ -275,12 +281,15 @@ extension ClusterTask {
   fileprivate var hasFailed: Bool {
     switch status.state {
     case .failed, .rejected: true
+    case .running where !status.postStartFailure.isEmpty: true
+    case _ where spec.followsCompose: keepsFailing
     default: status.attempt > 0 && status.lastExit.map { $0.reason != ExitStatus.lostWithItsMachine } ?? false
     }
   }
 
   /// Why, for people.
   fileprivate var failureText: String {
+    if !status.postStartFailure.isEmpty { return status.postStartFailure }
     if let health = status.health, status.state == .running, !health.isReady {
       return health.output.isEmpty ? "not ready in time" : "not ready in time: \(health.output)"
     }

@@ -102,7 +102,11 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  package var mayWaitForOthers: Bool { waitsToStart || awaitsJobs || isUpdatingAfterJobs }
+  package var mayWaitForOthers: Bool { waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder }
+  /// Compose replaces containers in the order of their dependencies.
+  package var isUpdatingInOrder: Bool {
+    isRolling && rollout?.kind == .update && spec.task.followsCompose && !spec.startsAfter.isEmpty
+  }
   package var isUpdatingAfterJobs: Bool { isRolling && rollout?.kind == .update && !spec.startsAfterCompletion.isEmpty }
 }
 
@@ -135,8 +139,13 @@ private struct NodeFacts: Equatable {
 
 extension ClusterTask {
   /// What a rollout looks at.
-  fileprivate var progress: [Int] { [Int(status.state.rawValue), status.attempt, status.isUp ? 1 : 0, status.isStandby ? 1 : 0] }
+  fileprivate var progress: [AnyHashable?] {
+    [
+      status.state, status.attempt, status.isUp, status.isStandby, status.health?.state, status.nextImage,
+      status.isPostStartDone, status.postStartFailure,
+    ]
+  }
 
   /// What those look at that start after its service.
-  fileprivate var standing: [Bool] { [desiredState == .running, hasStarted, status.state == .complete] }
+  fileprivate var standing: [Bool] { [desiredState == .running, hasStarted, hasRun, status.state == .complete] }
 }

@@ -6,7 +6,7 @@ package struct Checkup: Sendable {
   package enum Role: Sendable, Hashable {
     case readiness
     case liveness
-    /// The image's check: until its first success the task is not ready, and when it fails the container is restarted.
+    /// The image's check: until its first success the task is not ready, and a failure after that restarts it.
     case image
   }
 
@@ -76,7 +76,12 @@ package struct Checkup: Sendable {
 
   /// Why the container has to be restarted; nil while it has not.
   var isDead: String? {
-    for role in [Role.liveness, .image] where findings[role]?.isWell == false { return findings[role]?.output }
+    for role in [Role.liveness, .image] {
+      guard let finding = findings[role], finding.isWell == false else { continue }
+      // A database that is killed in its first import skips the rest of it at the next start.
+      let isSpared = !finding.hasSucceeded && (role == .image || finding.check.waitsForFirstSuccess)
+      if !isSpared { return finding.output }
+    }
     return nil
   }
 }
