@@ -46,7 +46,7 @@ extension ServicePlanner {
       || others.contains { $0.desiredState == .running && $0.revision == template.number && !isLeavingNode($0) }
   }
 
-  private func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
+  func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
     let anonymous = tasks.lazy.compactMap(\.status.anonymousVolumes.first).first
     return service.spec.order(of: service.rolloutPolicy, replacing: tasks.map(\.spec), anonymousVolume: anonymous).order == .startFirst
   }
@@ -176,18 +176,21 @@ extension ServicePlanner {
     // A rollback tells of them, too.
     defer { if let last { service.rollout?.lastLines = last.lastLines } }
     guard let last, let rollout = service.rollout, Double(rollout.failures) > policy.maxFailureRatio * Double(slots.count) else { return }
-    let reason = "\(last.displayName) failed: \(last.failureText)"
-    do throws(WarrenError) {
-      switch policy.failureAction {
-      case .proceed: break
-      case .rollback where rollout.kind == .update: try service.rollBack(to: rollout.from, because: reason, at: now)
-      case .pause, .rollback: try service.pauseRollout(because: reason)
+    if policy.failureAction != .proceed { failRollout(because: "\(last.displayName) failed: \(last.failureText)") }
+  }
+
+  /// Rolls back if the policy says so, and pauses otherwise.
+  mutating func failRollout(because reason: String) {
+    var message = reason
+    if let rollout = service.rollout, rollout.kind == .update, service.rolloutPolicy.failureAction == .rollback {
+      do { return try service.rollBack(to: rollout.from, because: reason, at: now) } catch {
+        // There is nothing to go back to any more.
+        message += "; \(error.message)"
       }
-    } catch {
-      // There is nothing to go back to any more.
-      service.rollout?.state = .paused
-      service.rollout?.message = "\(reason); \(error.message)"
     }
+    service.rollout?.state = .paused
+    service.rollout?.message = message
+    service.rollout?.isPausedByFailure = true
   }
 
   /// Whether it failed before the rollout was resumed, and is not up now: another one gets its place, and is watched from its start. Of a global
@@ -267,7 +270,8 @@ extension ServicePlanner {
     let waiting = slots.filter { if case .waiting = $0.1 { true } else { false } }
     let down = waiting.filter { $0.1 == .waiting(isUp: false) && !isWithoutPlace($0.0) }
     let up = waiting.filter { $0.1 == .waiting(isUp: true) }
-    turn = Set((down + up + waiting.filter { isWithoutPlace($0.0) }).prefix(room).map(\.0.key))
+    let next = (down + up + waiting.filter { isWithoutPlace($0.0) }).prefix(room).map(\.0)
+    turn = Set(slotsWithImage(among: next).map(\.key))
   }
 }
 

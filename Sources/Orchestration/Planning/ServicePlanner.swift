@@ -40,6 +40,7 @@ package struct ServicePlanner {
     planner.isHeld = isHeld
     planner.bringBackWhatIsAhead()
     planner.pinImages()
+    planner.withdrawImageRequests()
     planner.pinSlots()
     for task in tasks where task.desiredState == .running { planner.tasks[task.id]?.startsAfter = service.spec.startsAfter }
     for task in tasks where task.desiredState != .running { planner.retire(task, as: task.desiredState) }
@@ -51,6 +52,8 @@ package struct ServicePlanner {
       case .global: planner.planGlobal()
       }
     }
+    // Again, because the rollout may have failed, and may be resumed before the next plan.
+    planner.withdrawImageRequests()
     return planner.result()
   }
 

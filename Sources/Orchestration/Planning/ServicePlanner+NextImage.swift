@@ -1,0 +1,54 @@
+import ClusterModel
+
+// A task that has to stop before its successor starts runs on until its node has the successor's image. So a mistyped
+// tag or a slow registry costs no downtime.
+extension ServicePlanner {
+  /// Asks for the new image where it is needed, and fails the rollout if a node cannot get it.
+  /// - Returns: the slots that may be replaced now.
+  mutating func slotsWithImage(among slots: [Slot]) -> [Slot] {
+    let request = imageRequest
+    var ready: [Slot] = []
+    for slot in slots {
+      guard let task = current(slot).first(where: { needsNextImage($0, in: slot) }) else {
+        ready.append(slot)
+        continue
+      }
+      if task.nextImage == nil { tasks[task.id]?.nextImage = request }
+      guard let fetch = task.status.nextImage, fetch.request == task.nextImage else { continue }
+      guard fetch.failure.isEmpty else {
+        service.rollout?.lastLines = []
+        let reason = fetch.failure.withoutFullStop
+        failRollout(because: "\(task.displayName) keeps running without the new image: \(reason)")
+        return []
+      }
+      ready.append(slot)
+    }
+    return ready
+  }
+
+  /// Stops the downloads that no rollout needs. A rollout that is resumed then asks again.
+  mutating func withdrawImageRequests() {
+    for (id, task) in tasks where task.desiredState == .running && task.nextImage != nil {
+      if service.rollout?.state != .running || task.nextImage?.revision != service.revision {
+        tasks[id]?.nextImage = nil
+      }
+    }
+  }
+
+  private var imageRequest: ImageRequest {
+    var request = ImageRequest(reference: service.spec.task.container.image, revision: service.revision, at: now)
+    request.digest = service.imageDigests[service.revision] ?? ""
+    request.pullPolicy = service.spec.task.container.options.pullPolicy
+    return request
+  }
+
+  private func needsNextImage(_ task: ClusterTask, in slot: Slot) -> Bool {
+    guard task.status.state == .running, !task.isStandby, let node = node(of: task) else { return false }
+    // A node that cannot answer, or that the service is leaving, must not hold up the rollout.
+    guard node.state == .ready, node.runtimeProblem.isEmpty, node.description.featureLevel >= .compose,
+      rules.allow(node)
+    else { return false }
+    if task.status.isUp, isStartFirst(replacing: current(slot)) { return false }
+    return task.spec.container.image != imageRequest.reference || task.status.imageDigest != imageRequest.digest
+  }
+}
