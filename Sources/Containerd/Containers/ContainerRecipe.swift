@@ -12,6 +12,8 @@ package struct ContainerRecipe: Sendable {
   /// between them; at most 76 characters.
   package var id: String
   package var image: PreparedImage
+  /// Names a writable layer that outlives the container. It is made if it does not exist.
+  package var keptFiles: String?
 
   package var spec: ContainerSpec
   package var limits = Resources()

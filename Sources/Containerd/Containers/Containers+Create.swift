@@ -40,7 +40,7 @@ extension Containers {
   /// - Throws: `WarrenError(.alreadyExists)` when there is a container or a leftover of that name: delete it first.
   package func prepare(_ recipe: ContainerRecipe) async throws -> Prepared {
     let stopSignal = try stopSignal(recipe)
-    let mounts = try await prepareSnapshot(recipe)
+    let mounts = try await writableLayer(recipe)
     do {
       return try await record(recipe, on: mounts, stopSignal: stopSignal)
     } catch {
@@ -92,13 +92,15 @@ extension Containers {
     return try recipe.image.config.stopSignal.map { text throws(WarrenError) in try Signal(text) } ?? .terminate
   }
 
-  func prepareSnapshot(_ recipe: ContainerRecipe) async throws -> [Containerd_Types_Mount] {
+  func prepareSnapshot(
+    _ recipe: ContainerRecipe, named name: String? = nil, label: String = containerLabel
+  ) async throws -> [Containerd_Types_Mount] {
     let request = Containerd_Services_Snapshots_V1_PrepareSnapshotRequest.with {
       $0.snapshotter = recipe.image.snapshotter
-      $0.key = recipe.id
+      $0.key = name ?? recipe.id
       $0.parent = recipe.image.chainID
       $0.labels = recipe.labels
-      $0.labels[Self.containerLabel] = recipe.id
+      $0.labels[label] = recipe.id
       $0.labels[Self.rootLabel] = "true"
     }
     // Without overlayfs it copies the whole image.
@@ -120,7 +122,7 @@ extension Containers {
       $0.labels[Self.containerLabel] = recipe.id
       $0.labels[Self.stopSignalLabel] = stopSignal.description
       $0.snapshotter = recipe.image.snapshotter
-      $0.snapshotKey = recipe.id
+      $0.snapshotKey = recipe.keptFiles ?? recipe.id
       $0.runtime.name = configuration.runtime
       $0.runtime.options = .with {
         $0.typeURL = Containerd_Runc_V1_Options.protoMessageName

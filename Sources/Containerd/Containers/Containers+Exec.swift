@@ -50,14 +50,7 @@ extension Containers {
     process.consoleSize = command.size.map { .init(height: $0.rows, width: $0.columns) }
     if !command.workingDirectory.isEmpty { process.cwd = command.workingDirectory }
     if !command.user.isEmpty {
-      let mounts = try await client.call("find the files of the container \(id)") { metadata, options in
-        let request = Containerd_Services_Snapshots_V1_MountsRequest.with {
-          $0.snapshotter = container.snapshotter
-          $0.key = container.snapshotKey
-        }
-        return try await client.snapshots.mounts(request, metadata: metadata, options: options).mounts
-      }
-      let files = LayeredFiles(mounts)
+      let files = LayeredFiles(try await mounts(of: container.snapshotKey, in: container.snapshotter))
       let users = ImageUsers(passwd: files.text("/etc/passwd"), group: files.text("/etc/group"))
       let resolved = try users.resolve(command.user)
       process.user = resolved.user

@@ -43,7 +43,7 @@ package struct Containers: Sendable {
     async let tasks = client.call("list the tasks") { metadata, options in
       try await client.tasks.list(.init(), metadata: metadata, options: options).tasks
     }
-    async let snapshots = snapshots()
+    async let snapshots = snapshots(labelled: Self.containerLabel)
     return try await ContainerInfo.merge(containers: containers, tasks: tasks, snapshots: snapshots)
   }
 
@@ -120,7 +120,7 @@ package struct Containers: Sendable {
   }
 
   /// Our containers' own snapshots; images' layers are not among them.
-  private func snapshots() async throws -> [Containerd_Services_Snapshots_V1_Info] {
+  func snapshots(labelled label: String) async throws -> [Containerd_Services_Snapshots_V1_Info] {
     var result: [Containerd_Services_Snapshots_V1_Info] = []
     for snapshotter in Self.snapshotters {
       do {
@@ -128,7 +128,7 @@ package struct Containers: Sendable {
           let request = Containerd_Services_Snapshots_V1_ListSnapshotsRequest.with { $0.snapshotter = snapshotter }
           return try await client.snapshots.list(request, metadata: metadata, options: options) { response in
             var ours: [Containerd_Services_Snapshots_V1_Info] = []
-            for try await message in response.messages { ours += message.info.filter { $0.labels[Self.containerLabel] != nil } }
+            for try await message in response.messages { ours += message.info.filter { $0.labels[label] != nil } }
             return ours
           }
         }

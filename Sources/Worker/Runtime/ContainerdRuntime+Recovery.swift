@@ -42,8 +42,10 @@ extension ContainerdRuntime {
 
   private func ours() async throws -> [ContainerInfo] { try await containerStore.list().filter(isOurs) }
 
-  private func isOurs(_ info: ContainerInfo) -> Bool {
-    info.labels[Label.cluster] == configuration.cluster.rawValue && info.labels[Label.node] == configuration.node.rawValue
+  private func isOurs(_ info: ContainerInfo) -> Bool { isOurs(labels: info.labels) }
+
+  private func isOurs(labels: [String: String]) -> Bool {
+    labels[Label.cluster] == configuration.cluster.rawValue && labels[Label.node] == configuration.node.rawValue
   }
 
   private static func origin(of info: ContainerInfo) -> TaskContainer? {
@@ -58,6 +60,7 @@ extension ContainerdRuntime {
     let logged = logs.names
     let grouped = containerStore.cgroups()
     let found = try await containerStore.list()
+    let keptFiles = try await containerStore.keptFiles()
     let kept = await wanted()
     try await images.removeLeftovers()
     for container in found where isOurs(container) && !kept.containers.contains(container.id) { await removeOrphan(container.id) }
@@ -72,6 +75,11 @@ extension ContainerdRuntime {
     // What others made in this namespace is listed, too, and left alone.
     for id in grouped.subtracting(found.map(\.id)).subtracting(kept.containers) where containerStore.removeEmptyCgroups(id) {
       logger.info("container.removed-cgroup", metadata: ["container": "\(id)"])
+    }
+    for (name, labels) in keptFiles {
+      guard let task = labels[Label.task], !kept.tasks.contains(TaskID(task)) else { continue }
+      // After a failure the next sweep tries again.
+      if isOurs(labels: labels) || logged.contains(task) { try? await containerStore.deleteKeptFiles(name) }
     }
     for name in logged.subtracting(kept.tasks.map(\.rawValue)) { try logs.remove(name) }
   }

@@ -131,6 +131,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     recipe.spec.mounts = recipe.spec.mounts.filter { $0.kind != .volume } + inputs.mounts
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     recipe.spec.env += inputs.env
+    if task.spec.container.options.keepsFiles { recipe.keptFiles = Self.keptFiles(of: task.id) }
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations
     recipe.pidsLimit = task.spec.pidsLimit
@@ -159,6 +160,12 @@ package struct ContainerdRuntime: ContainerRuntime {
       logger.debug("log.unreadable", metadata: ["task": "\(task)", "error": "\(error)"])
     }
     return lines
+  }
+
+  static func keptFiles(of task: TaskID) -> String { "\(task)-files" }
+
+  package func removeFiles(of task: TaskID) async throws {
+    try await containerStore.deleteKeptFiles(Self.keptFiles(of: task))
   }
 
   package func forget(_ task: TaskID) async throws { try logs.remove(task.rawValue) }

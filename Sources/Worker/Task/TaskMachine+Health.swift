@@ -15,13 +15,17 @@ extension TaskMachine {
     let lines = outcome?.lastLines ?? []
     self.checkup = checkup
     if let reason = checkup.isDead {
-      phase = .stopping
-      ranFor = now - start
-      let stopping = report(.stopping, reason.isEmpty ? "unhealthy" : "unhealthy: \(reason)", now)
-      // Saved with the reason, so that it is one also after a restart of the worker.
-      return [.save, stopping, .stop]
+      return stop(because: reason.isEmpty ? "unhealthy" : "unhealthy: \(reason)", start, now: now)
     }
     return note(checkup.health, lines, now: now) + [.probe(role, check, after: checkup.pause(role))]
+  }
+
+  mutating func stop(because reason: String, _ start: Timestamp, now: Timestamp) -> [Action] {
+    phase = .stopping
+    ranFor = now - start
+    let stopping = report(.stopping, reason, now)
+    // Saved with the reason, so that it is one also after a restart of the worker.
+    return [.save, stopping, .stop]
   }
 
   private mutating func note(_ health: TaskHealth, _ lastLines: [String], now: Timestamp) -> [Action] {

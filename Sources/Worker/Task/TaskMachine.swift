@@ -19,6 +19,8 @@ package struct TaskMachine: Sendable {
     case exited(ExitStatus)
     /// By a check of that attempt; nil when the container could not be asked.
     case probed(Checkup.Role, attempt: Int, ProbeOutcome?)
+    /// The container has to be stopped. That is a failure, whatever its exit code.
+    case broken(attempt: Int, reason: String)
     case stopped(ExitStatus?)
     /// With what its log said last.
     case removed(lastLines: [String] = [])
@@ -42,6 +44,8 @@ package struct TaskMachine: Sendable {
     case publish(Bool)
     case stop
     case remove
+    /// Remove the files that were kept across its attempts, before anything that follows.
+    case removeFiles
     case wait(Duration)
     /// Drop the record, the logs and the machine.
     case forget
@@ -92,6 +96,7 @@ package struct TaskMachine: Sendable {
     return TaskContainer(task: task, attempt: record.attempt)
   }
   var isWanted: Bool { record.task.desiredState == .running && !isForgotten }
+  private var filesRemoval: [Action] { record.task.spec.container.options.keepsFiles ? [.removeFiles] : [] }
 
   package mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
     switch (event, phase) {
@@ -108,7 +113,7 @@ package struct TaskMachine: Sendable {
       let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
       return (changed || isResealed || !led.isEmpty ? [.save] : []) + led + unwantedIfSo(now: now)
-    case (.forgotten, .ended): return [.forget]
+    case (.forgotten, .ended): return filesRemoval + [.forget]
     // Told again and again while a node is removed; each time would wait for the disk.
     case (.forgotten, _) where isForgotten: return []
     case (.forgotten, _):
@@ -133,6 +138,7 @@ package struct TaskMachine: Sendable {
       let running = report(.running, "", now)
       return [running, .watch] + probes + lead(record.task.isStandby) + unwantedIfSo(now: now)
     case (.probed(let role, record.attempt, let outcome), .running(let since)): return probed(role, outcome, since: since, now: now)
+    case (.broken(record.attempt, let reason), .running(let since)): return stop(because: reason, since, now: now)
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .end(.shutdown, message: ""))
@@ -214,7 +220,8 @@ package struct TaskMachine: Sendable {
       guard case .restart? = record.next else { return [] }
       record.next = .end(.shutdown, message: "")
       return [.save]
-    case .new, .starting, .stopping, .ended: return []
+    case .ended: return filesRemoval
+    case .new, .starting, .stopping: return []
     }
   }
 
@@ -275,7 +282,8 @@ package struct TaskMachine: Sendable {
       phase = .ended
       record.status.nextAttemptAt = nil
       let final = report(state, message, now)
-      return [.save, final] + (isForgotten ? [.forget] : [])
+      let cleanup = isWanted ? [] : filesRemoval
+      return [.save, final] + cleanup + (isForgotten ? [.forget] : [])
     }
   }
 

@@ -133,6 +133,8 @@ package final class TaskSupervisor: Sendable {
               guard (try? await self.around.clock.sleep(for: delay)) != nil else { return }
               self.send(.timer)
             }
+          case .removeFiles:
+            await persistently("task.remove-files-failed") { try await self.around.runtime.removeFiles(of: self.id) }
           case .forget:
             await end(backlog)
             await forget()
@@ -184,7 +186,10 @@ package final class TaskSupervisor: Sendable {
     while (try? await around.clock.sleep(for: .seconds(1))) != nil {
       let owner = await around.networkOwner(container.task)?.id
       known = known ?? owner
-      if owner == nil || owner != known, (try? await around.lifecycle.stop(container)) != nil { return }
+      if owner == nil || owner != known {
+        let reason = "stopped with \(container.task.spec.networkOf), whose network it shares"
+        return send(.broken(attempt: container.attempt, reason: reason))
+      }
     }
   }
 

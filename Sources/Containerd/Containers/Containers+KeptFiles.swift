@@ -1,0 +1,32 @@
+import ClusterModel
+import SwiftProtobuf
+
+/// Writable layers that outlive their container, so that the next one continues with its files.
+extension Containers {
+  /// In place of `containerLabel`, which would make the snapshot a leftover once its container is gone.
+  static let keptFilesLabel = "warren.kept-files"
+
+  /// The labels of each, by its `ContainerRecipe.keptFiles`.
+  package func keptFiles() async throws -> [String: [String: String]] {
+    Dictionary(try await snapshots(labelled: Self.keptFilesLabel).map { ($0.name, $0.labels) }) { $1 }
+  }
+
+  /// Safe to repeat. No container may use them.
+  package func deleteKeptFiles(_ name: String) async throws { try await deleteSnapshot(name) }
+
+  func writableLayer(_ recipe: ContainerRecipe) async throws -> [Containerd_Types_Mount] {
+    guard let name = recipe.keptFiles else { return try await prepareSnapshot(recipe) }
+    if let kept = try await unlessMissing({ try await mounts(of: name, in: recipe.image.snapshotter) }) { return kept }
+    return try await prepareSnapshot(recipe, named: name, label: Self.keptFilesLabel)
+  }
+
+  func mounts(of snapshot: String, in snapshotter: String) async throws -> [Containerd_Types_Mount] {
+    try await client.call("find the files of the container \(snapshot)") { metadata, options in
+      let request = Containerd_Services_Snapshots_V1_MountsRequest.with {
+        $0.snapshotter = snapshotter
+        $0.key = snapshot
+      }
+      return try await client.snapshots.mounts(request, metadata: metadata, options: options).mounts
+    }
+  }
+}
