@@ -10,7 +10,7 @@ extension StoreEvent {
     changes.flatMap { change -> [Warren_V1_Event] in
       switch change {
       case .service(let old, let new): Self.events(of: old, new)
-      case .task(let old, let new): Self.events(of: old, new)
+      case .task(let old, let new): Self.warnings(of: old, new) + Self.events(of: old, new)
       case .node(let old, let new): Self.events(of: old, new)
       case .cluster(nil, let new?): [.make(.cluster, "created", id: new.id.rawValue)]
       case .secret(let old, let new): Self.events(of: old, new)
@@ -71,6 +71,11 @@ extension StoreEvent {
     return [.make(new, new.transfer == nil ? "unlocked" : "locked", message: new.transfer.map { "it is being \($0.action)" } ?? "")]
   }
 
+  private static func warnings(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
+    guard let old, let new else { return [] }
+    return new.status.warnings.filter { !old.status.warnings.contains($0) }.map { .make(new, "warning", message: $0) }
+  }
+
   private static func events(of old: ClusterTask?, _ new: ClusterTask?) -> [Warren_V1_Event] {
     guard let new else { return old.map { [.make($0, "removed")] } ?? [] }
     guard let old else { return [.make(new, "created", message: new.status.message)] }
@@ -118,6 +123,7 @@ extension StoreView {
       if task.status.state == .pending { continue }
       let since = task.status.since == .epoch ? task.meta.updatedAt : task.status.since
       events.append((since, .make(task, "\(task.status.state)", message: task.status.message, index: task.meta.version)))
+      for text in task.status.warnings { events.append((task.meta.updatedAt, .make(task, "warning", message: text))) }
     }
     for secret in secrets {
       events.append((secret.meta.createdAt, .make(secret, "created")))

@@ -23,6 +23,7 @@ extension Warren_V1_TaskStatus {
   /// What the probe that failed last said; the message; while it is being tried again, with what went wrong before.
   package var explanation: String {
     if state == .running, hasHealth, !health.output.isEmpty { return health.output }
+    if state == .running, !postStartFailure.isEmpty { return postStartFailure }
     let retrying = attempt > 0 && [.preparing, .starting].contains(state) && hasLastExit && !lastExit.reason.isEmpty
     guard retrying, !message.contains(lastExit.reason) else { return message }
     return message.isEmpty ? "before: \(lastExit.reason)" : "\(message); before: \(lastExit.reason)"

@@ -158,7 +158,7 @@ struct Deployment {
 extension DocumentSet {
   /// An older manager would store the services without what it does not know.
   fileprivate var requiredFeatureLevel: FeatureLevel {
-    if stack != nil || !volumes.isEmpty || !secrets.isEmpty || !externals.isEmpty { return .stacks }
-    return services.map(\.spec.requiredFeatureLevel).max() ?? .base
+    let level = services.map(\.spec.requiredFeatureLevel).max() ?? .base
+    return stack != nil || !volumes.isEmpty || !secrets.isEmpty || !externals.isEmpty ? max(level, .stacks) : level
   }
 }

@@ -14,7 +14,8 @@ struct TaskRow: ListDisplayable {
     let status = task.status
     return [
       task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
-      status.address.isEmpty ? "-" : status.address, explanation,
+      status.address.isEmpty ? "-" : status.address,
+      ([explanation] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
     ]
   }
 

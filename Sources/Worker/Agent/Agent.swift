@@ -56,8 +56,8 @@ package actor Agent {
 
   package init(
     configuration: Configuration, runtime: any ContainerRuntime, reconcilers: ReconcilerList,
-    session: any ManagerSession, journal: Journal, clock: any Clock<Duration> = .continuous,
-    now: @escaping @Sendable () -> Timestamp, logger: Logger
+    session: any ManagerSession, journal: Journal, warnings: TaskWarnings = TaskWarnings(),
+    clock: any Clock<Duration> = .continuous, now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
     self.configuration = configuration
     self.runtime = runtime
@@ -65,7 +65,7 @@ package actor Agent {
     self.journal = journal
     self.reconcilers = reconcilers
     state = JournaledState(journal, clock: clock, logger: logger)
-    lifecycle = ContainerLifecycle(runtime: runtime, reconcilers: reconcilers, logger: logger)
+    lifecycle = ContainerLifecycle(runtime: runtime, reconcilers: reconcilers, warnings: warnings, logger: logger)
     description = configuration.node.description
     self.clock = clock
     self.now = now

@@ -5,6 +5,7 @@ import Logging
 struct ContainerLifecycle: Sendable {
   let runtime: any ContainerRuntime
   let reconcilers: ReconcilerList
+  let warnings: TaskWarnings
   let logger: Logger
 
   /// Call `remove` after a failure, too.
@@ -32,7 +33,30 @@ struct ContainerLifecycle: Sendable {
       // The container gets its grace period all the same.
       logger.warning("container.drain-failed", metadata: ["container": "\(container.id)", "error": "\(error)"])
     }
+    await runPreStop(container)
     return try await runtime.stop(container)
+  }
+
+  /// Runs the hooks in their order, until one fails.
+  /// - Returns: why that one failed; nil when all have succeeded.
+  func run(_ hooks: [LifecycleHook], in container: TaskContainer) async throws -> String? {
+    for (index, hook) in hooks.enumerated() {
+      let outcome = try await runtime.run(hook, in: container)
+      if !outcome.isSuccess { return "hook \(index + 1) failed: \(outcome.output)" }
+    }
+    return nil
+  }
+
+  /// A hook that fails or hangs must not hold up an update, a drain or a shutdown.
+  private func runPreStop(_ container: TaskContainer) async {
+    let spec = container.task.spec.container
+    if spec.options.preStop.isEmpty { return }
+    let limit = max(spec.stopGrace, .seconds(60))
+    let failure: String?
+    do { failure = try await withDeadline(limit) { try await run(spec.options.preStop, in: container) } } catch {
+      failure = error is DeadlineExceeded ? "hooks took longer than \(DurationText.format(limit))" : "failed: \(error)"
+    }
+    if let failure { warnings.add("pre_stop \(failure)", to: container.task.id) }
   }
 
   func remove(_ container: TaskContainer) async throws {

@@ -23,6 +23,9 @@ package protocol ContainerRuntime: Sendable {
   /// Asks a running container how it is.
   /// - Throws: when it could not be asked, which says nothing about it.
   func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome
+  /// Runs a hook to its end.
+  /// - Throws: when the engine is away.
+  func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome
   /// Returns when the process has ended, also across restarts of the engine.
   /// - Throws: `WarrenError(.notFound)` when the container is gone and its exit code with it.
   func exit(of container: TaskContainer) async throws -> ExitStatus

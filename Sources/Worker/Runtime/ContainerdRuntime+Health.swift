@@ -19,30 +19,13 @@ extension ContainerdRuntime {
       question, in: isShared ? nil : network.namespacePath(container.id), at: addresses, timeout: check.timeout)
   }
 
-  /// What the command writes is read until it is enough for a person.
   private func probe(_ container: TaskContainer, _ command: [String], within limit: Duration) async throws -> ProbeOutcome {
     do {
-      return try await withDeadline(limit) {
-        var output: [UInt8] = []
-        for try await part in try await self.containerStore.exec(
-          in: container.id, ExecCommand(arguments: command), input: AsyncStream { $0.finish() }, leavesNoZombies: true)
-        {
-          switch part {
-          case .stdout(let bytes), .stderr(let bytes): output += bytes.prefix(ProbeOutcome.longestOutput - output.count)
-          case .exit(0): return ProbeOutcome(isSuccess: true, output: "")
-          case .exit(let code):
-            let words = ProbeOutcome.line(String(decoding: output, as: UTF8.self))
-            return ProbeOutcome(isSuccess: false, output: words.isEmpty ? "\(command[0]) exited with \(code)" : "exited with \(code): \(words)")
-          }
-        }
-        return ProbeOutcome(isSuccess: false, output: "\(command[0]) ended without an exit code")
-      }
+      return try await withDeadline(limit) { try await run(ExecCommand(arguments: command), in: container) }
     } catch is DeadlineExceeded {
       // Throws when it is containerd that does not answer: that says nothing of the container.
       _ = try await client.version(timeout: .seconds(2))
       return ProbeOutcome(isSuccess: false, output: "\(command[0]) took longer than \(limit)")
-    } catch let error as WarrenError where !isAbsence(error) {
-      return ProbeOutcome(isSuccess: false, output: ProbeOutcome.line(error.message))
     }
   }
 }

@@ -40,6 +40,7 @@ package struct TaskMachine: Sendable {
     case cancelCreate
     case start(isPublished: Bool)
     case watch
+    case runPostStart
     case probe(Checkup.Role, HealthCheck, after: Duration)
     case publish(Bool)
     case stop
@@ -128,17 +129,20 @@ package struct TaskMachine: Sendable {
       record.startedIn = boot
       record.status.address = made.address
       record.status.take(made)
+      resetPostStart()
       record.status.isStandby = record.task.isStandby
       let isPublished = container.task.readinessCheck == nil && !record.task.isStandby
       return [.save, report(.starting, "", now), .start(isPublished: isPublished)]
     case (.started(let pid), .starting):
       phase = .running(since: now)
       record.status.pid = pid
-      let probes = beginCheckup(at: now)
+      let probes = beginCheckup(at: now) + duePostStart
       let running = report(.running, "", now)
       return [running, .watch] + probes + lead(record.task.isStandby) + unwantedIfSo(now: now)
     case (.probed(let role, record.attempt, let outcome), .running(let since)): return probed(role, outcome, since: since, now: now)
     case (.broken(record.attempt, let reason), .running(let since)): return stop(because: reason, since, now: now)
+    case (.postStartEnded(record.attempt, let failure), .running): return postStartEnded(failure: failure)
+    case (.warning(let text), _): return warn(text)
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .end(.shutdown, message: ""))
@@ -158,6 +162,13 @@ package struct TaskMachine: Sendable {
     case (.timer, .waiting): return create(now: now)
     default: return []
     }
+  }
+
+  /// Each text counts once, and only the first few: a container must not be able to keep the managers writing.
+  private mutating func warn(_ text: String) -> [Action] {
+    if record.status.warnings.contains(text) || record.status.warnings.count >= TaskStatus.mostWarnings { return [] }
+    record.status.warnings.append(text)
+    return [.save, .report(record.status)]
   }
 
   private mutating func begin(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action] {
@@ -194,7 +205,7 @@ package struct TaskMachine: Sendable {
     record.status.containerID = container.id
     record.status.pid = pid
     record.status.address = address
-    let probes = beginCheckup(at: record.status.since, continuing: record.status.health)
+    let probes = beginCheckup(at: record.status.since, continuing: record.status.health) + duePostStart
     let ports = container.task.readinessCheck == nil ? [] : [Action.publish(record.status.isServing)]
     return [.report(record.status), .watch] + ports + probes + unwantedIfSo(now: now)
   }

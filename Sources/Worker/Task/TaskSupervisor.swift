@@ -67,6 +67,8 @@ package final class TaskSupervisor: Sendable {
   package func run() async {
     var machine = TaskMachine(record: record, boot: around.boot)
     mailbox.yield(.begin(found))
+    around.lifecycle.warnings.setReceiver(of: id) { self.send(.warning($0)) }
+    defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
       var creation: Task<Void, Never>?
       // The machine removes leftovers before it creates: what follows a removal waits for it.
@@ -105,6 +107,7 @@ package final class TaskSupervisor: Sendable {
           case .cancelCreate: creation?.cancel()
           case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
           case .watch: group.addTask { await self.watch(container) }
+          case .runPostStart: group.addTask { await self.runPostStart(container) }
           case .probe(let role, let check, let delay): group.addTask { await self.probe(container, role, check, after: delay) }
           case .publish(let isPublished):
             let before = publication
@@ -201,6 +204,13 @@ package final class TaskSupervisor: Sendable {
     } catch {
       log(.warning, "task.start-failed", container, error)
       send(failure(error))
+    }
+  }
+
+  private func runPostStart(_ container: TaskContainer) async {
+    await persistently("task.hook-interrupted") { [self] in
+      let failure = try await around.lifecycle.run(container.task.spec.container.options.postStart, in: container)
+      send(.postStartEnded(attempt: container.attempt, failure: failure))
     }
   }
 

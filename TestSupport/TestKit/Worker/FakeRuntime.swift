@@ -35,6 +35,9 @@ package struct FakeRuntime: ContainerRuntime {
   package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome {
     try await engine.probe(container, check, life)
   }
+  package func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome {
+    try await engine.probe(container, HealthCheck(.exec(hook.command)), life)
+  }
   package func exit(of container: TaskContainer) async throws -> ExitStatus { try await engine.exit(of: container.id, life) }
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? { try await engine.stop(container, life) }
   package func remove(_ containerID: String) async throws { try await engine.remove(containerID, life) }

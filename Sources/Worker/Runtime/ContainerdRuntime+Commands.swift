@@ -1,0 +1,40 @@
+package import ClusterModel
+import Containerd
+
+/// The commands that the worker itself runs in a container: checks and hooks.
+extension ContainerdRuntime {
+  package func run(_ hook: LifecycleHook, in container: TaskContainer) async throws -> ProbeOutcome {
+    var command = ExecCommand(arguments: hook.command)
+    command.user = hook.user
+    command.workingDirectory = hook.workingDirectory
+    command.env = hook.env
+    return try await run(command, in: container, isPrivileged: hook.isPrivileged)
+  }
+
+  /// Keeps only the beginning of the command's output.
+  /// - Throws: when containerd is away, which says nothing about the container.
+  func run(
+    _ command: ExecCommand, in container: TaskContainer, isPrivileged: Bool = false
+  ) async throws -> ProbeOutcome {
+    let program = command.arguments.first ?? ""
+    var output: [UInt8] = []
+    do {
+      let parts = try await containerStore.exec(
+        in: container.id, command, input: AsyncStream { $0.finish() }, leavesNoZombies: true,
+        isPrivileged: isPrivileged)
+      for try await part in parts {
+        switch part {
+        case .stdout(let bytes), .stderr(let bytes): output += bytes.prefix(ProbeOutcome.longestOutput - output.count)
+        case .exit(0): return ProbeOutcome(isSuccess: true, output: "")
+        case .exit(let code):
+          let words = ProbeOutcome.line(String(decoding: output, as: UTF8.self))
+          let text = words.isEmpty ? "\(program) exited with \(code)" : "exited with \(code): \(words)"
+          return ProbeOutcome(isSuccess: false, output: text)
+        }
+      }
+      return ProbeOutcome(isSuccess: false, output: "\(program) ended without an exit code")
+    } catch let error as WarrenError where !isAbsence(error) {
+      return ProbeOutcome(isSuccess: false, output: ProbeOutcome.line(error.message))
+    }
+  }
+}

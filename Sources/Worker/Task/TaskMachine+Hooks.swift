@@ -1,0 +1,20 @@
+import ClusterModel
+
+extension TaskMachine {
+  /// As under Compose, hooks that have succeeded do not run again while the container's files last.
+  mutating func resetPostStart() {
+    record.status.postStartFailure = ""
+    if !record.task.spec.container.options.keepsFiles { record.status.isPostStartDone = false }
+  }
+
+  var duePostStart: [Action] {
+    container.task.awaitsPostStart && record.status.postStartFailure.isEmpty ? [.runPostStart] : []
+  }
+
+  /// The container runs on after a failure, as under Compose. The deploy fails.
+  mutating func postStartEnded(failure: String?) -> [Action] {
+    record.status.isPostStartDone = failure == nil
+    record.status.postStartFailure = failure.map { "post_start \($0)" } ?? ""
+    return [.save, .report(record.status)]
+  }
+}
