@@ -12,6 +12,8 @@ package struct DockerServer: Sendable {
   private let logger: Logger
   private let now: @Sendable () -> Timestamp
   private let catalog: @Sendable () async -> Catalog?
+  /// Told of each request that the API does not serve, such as `POST /images/create`, with the pid of its client.
+  package var onRefusal: @Sendable (_ request: String, _ pid: Int32) -> Void = { _, _ in }
 
   /// How often a stream of events looks for a new catalog. Changes in between are one.
   private static let eventInterval = Duration.milliseconds(100)
@@ -41,8 +43,18 @@ package struct DockerServer: Sendable {
       case .events(let filters):
         Response(status: .ok, headers: [.contentType: "application/json"], body: events(after: catalog ?? Catalog(), filters))
       }
+    if response.status == .forbidden, let pid = await HTTPServer.clientProcess() {
+      onRefusal(Self.summary(method: request.method.rawValue, path: request.uri.path), pid)
+    }
     if let name = HTTPField.Name("Api-Version") { response.headers[name] = DockerRoutes.apiVersion }
     return response
+  }
+
+  /// Without the version and the names of objects, so that requests of one kind read the same.
+  static func summary(method: String, path: String) -> String {
+    var parts = path.trimmingPrefix(/\/v[0-9.]+/).split(separator: "/")
+    if parts.count > 2 { parts.replaceSubrange(1..<parts.count - 1, with: ["{id}"]) }
+    return ProbeOutcome.line("\(method) /\(parts.joined(separator: "/"))").clipped(toBytes: 100)
   }
 
   private func events(after first: Catalog, _ filters: Filters) -> ResponseBody {

@@ -10,6 +10,8 @@ import Synchronization
 /// Hummingbird's own server binds its socket itself, and these have to be made with permissions or outlive the process.
 package struct HTTPServer: Sendable {
   package static let headerLimit = 16 << 10
+  /// The connection of the request that is being answered.
+  @TaskLocal static var connection: (any Channel)?
 
   private let connectionLimit: Int
   /// For an idle connection, a request's head, and a response that is no stream.
@@ -55,7 +57,7 @@ package struct HTTPServer: Sendable {
   }
 
   private func answer(_ request: Request, _ writer: consuming ResponseWriter, on channel: any Channel) async throws {
-    var response = await respond(request)
+    var response = await Self.$connection.withValue(channel) { await respond(request) }
     let isStream = response.body.contentLength == nil && request.method != .head
     // No handler reads a body. The client gets a moment to read the answer, and cannot send on for ever.
     let hasBody = request.headers[.transferEncoding] != nil || (request.headers[.contentLength] ?? "0") != "0"

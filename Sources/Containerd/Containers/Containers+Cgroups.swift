@@ -1,6 +1,11 @@
 import Logging
 
 extension Containers {
+  /// The parts of a process's cgroup paths (cgroups(7)). If it runs in a container, that one's id is among them.
+  package static func cgroupNames(ofProcess pid: Int32) -> Set<String> {
+    Set((KernelText.read("/proc/\(pid)/cgroup") ?? "").split { $0 == "/" || $0 == "\n" }.map(String.init))
+  }
+
   private static let attempts = 10
 
   /// Ids of the containers that have cgroups, whether there is more of them or not. List the containers after it: a container is recorded

@@ -1,4 +1,5 @@
 package import ClusterModel
+import Containerd
 package import DockerAPI
 package import Logging
 
@@ -6,6 +7,7 @@ package import Logging
 package actor CatalogReconciler: NodeReconciler {
   private let socket: KeptSocket
   private let routes: DockerRoutes
+  private let warnings: TaskWarnings
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
   private var catalog = Catalog()
@@ -13,9 +15,13 @@ package actor CatalogReconciler: NodeReconciler {
   private var opening: Task<Void, any Error>?
   private var serving: Task<Void, Never>?
 
-  package init(socket: KeptSocket, routes: DockerRoutes, now: @escaping @Sendable () -> Timestamp, logger: Logger) {
+  package init(
+    socket: KeptSocket, routes: DockerRoutes, warnings: TaskWarnings = TaskWarnings(),
+    now: @escaping @Sendable () -> Timestamp, logger: Logger
+  ) {
     self.socket = socket
     self.routes = routes
+    self.warnings = warnings
     self.now = now
     self.logger = logger
   }
@@ -72,8 +78,13 @@ package actor CatalogReconciler: NodeReconciler {
   }
 
   private func serve(_ descriptor: CInt) {
-    let server = DockerServer(routes, logger: logger, now: now) { await self.current }
-    serving = Task { [logger] in
+    var server = DockerServer(routes, logger: logger, now: now) { await self.current }
+    server.onRefusal = { [warnings] request, pid in
+      for task in Containers.cgroupNames(ofProcess: pid).compactMap(TaskContainer.task(ofContainer:)) {
+        warnings.add("the read-only Docker API refused \(request)", to: task)
+      }
+    }
+    serving = Task { [server, logger] in
       do { try await server.run(on: descriptor) } catch { logger.error("docker-api.failed", metadata: ["error": "\(error)"]) }
     }
   }

@@ -94,6 +94,8 @@ package struct TaskContainer: Sendable, Hashable {
   }
 
   package var id: String { "\(task.id)-\(attempt)" }
+
+  static func task(ofContainer id: String) -> TaskID? { id.lastIndex(of: "-").map { TaskID(String(id[..<$0])) } }
 }
 
 /// What a sweep leaves alone.

@@ -1,0 +1,13 @@
+import Glibc
+import NIOCore
+
+extension HTTPServer {
+  /// The pid of the client whose request is being answered, on a unix socket: `SO_PEERCRED` in unix(7).
+  package static func clientProcess() async -> Int32? {
+    guard let socket = connection as? any SocketOptionProvider else { return nil }
+    // Swift does not import `struct ucred`.
+    let credentials: EventLoopFuture<(pid: pid_t, uid: uid_t, gid: gid_t)> = socket.unsafeGetSocketOption(
+      level: .socket, name: .init(rawValue: SO_PEERCRED))
+    return try? await credentials.get().pid
+  }
+}
