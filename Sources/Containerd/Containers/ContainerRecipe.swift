@@ -26,6 +26,8 @@ package struct ContainerRecipe: Sendable {
   package var hostsFile: String?
   package var resolvConfFile: String?
   package var hostnameFile: String?
+  /// Files on the node that are given to the container's user.
+  package var filesOfUser: [String] = []
   /// `warren.service`, `warren.task`…: what a restarted worker adopts by.
   package var labels: [String: String] = [:]
   /// Kept with the container for whoever finds it later, where labels are too small: at most some hundred kilobytes.

@@ -61,6 +61,9 @@ extension Containers {
     if options.isPrivileged { facts.allDevices = NodeFacts.allDevices() }
     let users = ImageUsers(passwd: files.text("/etc/passwd"), group: files.text("/etc/group"))
     let spec = try SpecBuilder(recipe: recipe, facts: facts, users: users, cgroupRoot: client.namespace).build()
+    for path in recipe.filesOfUser {
+      try FileManager.default.setAttributes([.ownerAccountID: UInt(spec.process.user.uid)], ofItemAtPath: path)
+    }
     try await record(recipe, spec: spec, stopSignal: stopSignal)
     var limits = configuration.logLimits
     if options.logMaxBytes > 0 { limits.bytesPerFile = Int(options.logMaxBytes) }

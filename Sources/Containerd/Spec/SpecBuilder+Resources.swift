@@ -33,7 +33,8 @@ extension SpecBuilder {
     let reservation = recipe.reservations.memoryBytes > 0 ? recipe.reservations.memoryBytes : nil
     if limit != nil || reservation != nil {
       // Without swap the limit ends in an out-of-memory kill that is reported, not in a machine that swaps itself to death.
-      result.memory = .init(limit: limit, reservation: reservation, swap: facts.swapAccounting ? limit : nil)
+      let swap = limit.map { options.memorySwapBytes < 0 ? -1 : max($0, options.memorySwapBytes) }
+      result.memory = .init(limit: limit, reservation: reservation, swap: facts.swapAccounting ? swap : nil)
     }
 
     var cpu = RuntimeSpec.CPU()
@@ -43,7 +44,11 @@ extension SpecBuilder {
     }
     // A reservation adds the default weight for each core, so it never gives less than no reservation does.
     let reserved = min(recipe.reservations.nanoCPUs, Self.mostWeightedNanoCPUs)
-    if reserved > 0, facts.cgroupV2 {
+    if options.cpuShares > 0, facts.cgroupV2 {
+      result.unified = ["cpu.weight": "\(min(max(options.cpuShares * 100 / 1024, 1), 10_000))"]
+    } else if options.cpuShares > 0 {
+      cpu.shares = UInt64(options.cpuShares)
+    } else if reserved > 0, facts.cgroupV2 {
       // Set directly: runtimes convert shares to a weight differently from one version to the next.
       result.unified = ["cpu.weight": "\(100 + Self.scaled(reserved, by: 100))"]
     } else if reserved > 0 {

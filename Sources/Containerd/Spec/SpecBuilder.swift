@@ -42,7 +42,7 @@ struct SpecBuilder {
     if options.needsTerminal { process.terminal = true }
     process.capabilities = RuntimeSpec.Capabilities(capabilities)
     // Otherwise the container would inherit containerd's own, which systemd's unit sets to -999.
-    process.oomScoreAdj = max(0, facts.minimumOOMScoreAdjust)
+    process.oomScoreAdj = max(options.oomScoreAdjust, facts.minimumOOMScoreAdjust)
     if facts.appArmorProfile != nil, !options.isUnconfined(by: "apparmor") {
       process.apparmorProfile = options.securityOptions.last { $0.hasPrefix("apparmor=") }?.keyAndValue.value ?? facts.appArmorProfile
     }
@@ -72,8 +72,9 @@ struct SpecBuilder {
 
   /// The image's variables, then the service's: a later one of the same name replaces the value where the first one stood.
   private func environment(home: String?) -> [String] {
+    let inherited = recipe.image.config.env.filter { !options.unsetEnv.contains($0.keyAndValue.key) }
     var result = ["PATH=" + Self.defaultPath, "HOSTNAME=" + recipe.hostname].merged(
-      with: (options.hasTTY ? ["TERM=xterm"] : []) + recipe.image.config.env + recipe.spec.env)
+      with: (options.hasTTY ? ["TERM=xterm"] : []) + inherited + recipe.spec.env)
     if !result.contains(where: { $0.hasPrefix("HOME=") }) { result.append("HOME=" + (home ?? "/")) }
     return result
   }

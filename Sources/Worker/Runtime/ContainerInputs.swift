@@ -15,6 +15,8 @@ package struct ContainerInputs: Sendable {
   package var mounts: [Mount] = []
   /// The originals that this node has. They replace their copies among the mounts.
   package var livePaths: [LivePath] = []
+  /// The sources among `mounts` that are to belong to the container's user.
+  package var filesOfUser: [String] = []
   /// `KEY=VALUE`; these win over the task's own.
   package var env: [String] = []
   /// For the image's registry.

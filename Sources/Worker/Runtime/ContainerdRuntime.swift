@@ -131,6 +131,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     recipe.spec.mounts = recipe.spec.mounts.filter { $0.kind != .volume } + inputs.mounts
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     recipe.spec.env += inputs.env
+    recipe.filesOfUser = inputs.filesOfUser
     if task.spec.container.options.keepsFiles { recipe.keptFiles = Self.keptFiles(of: task.id) }
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations

@@ -49,8 +49,9 @@ package actor SecretReconciler: NodeReconciler {
     }
     inputs.env += spec.secretEnv.map { "\($0.target)=\(String(decoding: values[$0.valueID] ?? [], as: UTF8.self))" }
     let contents = (spec.secrets + spec.configs).map { ($0, values[$0.valueID] ?? []) }
-    return try await files.withMounts(contents, for: request.container.id) {
-      inputs.mounts += $0
+    return try await files.withMounts(contents, for: request.container.id) { mounts in
+      inputs.mounts += mounts
+      inputs.filesOfUser += zip(spec.secrets + spec.configs, mounts).filter(\.0.isOwnedByUser).map(\.1.source)
       return try await create(inputs)
     }
   }
