@@ -38,6 +38,8 @@ struct ApplyWait {
       }
       return outcomes
     }
+    // A cancelled wait says nothing about its service.
+    try Task.checkCancellation()
     var failures: [Failure] = []
     for index in results.indices {
       switch outcomes[index] {

@@ -39,8 +39,17 @@ struct DeployReport {
         if service.hasRollout { pending.append(ApplyResult(rolling: service)) }
       }
       let wait = ApplyWait(client: client, timeout: options.convergenceTimeout, jobs: jobs, wayBack: wayBack)
-      try await wait.wait(for: pending) { [isText] result in
-        if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
+      let progress = { @Sendable [pending, isText] in
+        try await wait.wait(for: pending) { result in
+          if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
+        }
+      }
+      let ofStack = results.map(\.service).filter { $0.spec.labels[ServiceSpec.stackLabel] != nil }
+      if ofStack.isEmpty {
+        try await progress()
+      } else {
+        let verdict = VerdictWait(client: client, options: options, services: ofStack, wayBack: wayBack)
+        try await verdict.wait(showing: progress)
       }
       let changed = results.filter { !$0.wasNothing }.map(\.service)
       try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)

@@ -126,6 +126,10 @@ struct ConvergenceWait {
   private func report(_ task: Warren_V1_Task, _ printer: inout ProgressPrinter, _ logged: inout Set<String>) async {
     let troubled = task.desiredState == .running && [.waiting, .failed, .rejected].contains(task.status.state)
     if !task.status.isUp { printer.change("\(task.displayName): \(task.status.words)", matters: troubled) }
+    if task.desiredState == .running, task.status.health.state == .unhealthy, logged.insert(task.id).inserted {
+      printer.change("\(task.displayName) fails its health check: \(task.status.health.output)", matters: true)
+      for line in task.status.health.lastLines { printer.change("  \(task.displayName) | \(line)", matters: true) }
+    }
     guard troubled, task.status.hasLastExit, logged.insert(task.id).inserted else { return }
     var request = Warren_V1_ServiceLogsRequest()
     request.task = task.id

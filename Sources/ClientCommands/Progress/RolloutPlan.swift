@@ -19,6 +19,10 @@ struct RolloutPlan {
   func text(tasks: [ClusterTask]) throws -> String {
     var lines = try SpecFields.differences(old.spec, new.spec)
     if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }
+    let allows = new.spec.task.container.allowNewPrivileges
+    if allows != old.spec.task.container.allowNewPrivileges {
+      lines.append("Set-uid programs such as sudo would \(allows ? "now" : "no longer") gain privileges.")
+    }
     let replaced = tasks.filter { $0.desiredState == .running && $0.revision != new.revision }.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
     if new.revision == old.revision || replaced.isEmpty {
       lines.append("No task would be replaced.")

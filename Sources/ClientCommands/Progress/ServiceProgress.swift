@@ -39,7 +39,8 @@ struct ServiceProgress {
     case .updated:
       tasks[change.task.id] = change.task
       if seen[change.task.id]?.status != change.task.status { seen[change.task.id] = (change.task.status, now) }
-      return told[change.task.id, default: []].insert(change.task.status.words).inserted ? change.task : nil
+      let news = change.task.status.words + (change.task.status.health.state == .unhealthy ? " (unhealthy)" : "")
+      return told[change.task.id, default: []].insert(news).inserted ? change.task : nil
     default: break
     }
     return nil

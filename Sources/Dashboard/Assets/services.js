@@ -78,8 +78,22 @@ function taskTable(tasks) {
   return table(['Task', 'State', 'Node', 'Revision', 'Address', 'Restarts', 'Since', 'Message'], shown.map((task) => [
     isCurrent(task) ? taskName(task) : h('small', null, `${taskName(task)} (old)`), badge(taskStatus(task)), task.nodeId ?? '–', task.revision,
     task.address ?? task.status.address ?? '–', task.status.attempt ?? 0, age(task.status.since),
-    task.status.message ?? task.status.health?.output ?? task.volumeNote ?? '–',
+    task.status.message ?? task.status.health?.output ?? task.status.postStartFailure
+      ?? task.status.warnings?.join('; ') ?? task.volumeNote ?? '–',
   ]));
+}
+
+// A container in a crash loop runs for moments, so the lines of its last exit stay for a minute.
+function failureLines({ status }) {
+  if (word(status.state) === 'complete') return null;
+  if (word(status.state) !== 'running') return status.lastExit?.lastLines;
+  if (word(status.health?.state) === 'unhealthy') return status.health.lastLines;
+  return Date.now() - Date.parse(status.since) < 60_000 ? status.lastExit?.lastLines : null;
+}
+
+function lastLines(tasks) {
+  const failing = tasks.find((task) => word(task.desiredState) === 'running' && failureLines(task));
+  return failing && section(`Last lines of ${taskName(failing)}`, h('pre', null, failureLines(failing).join('\n')));
 }
 
 function revisionTable(service, revisions) {
@@ -98,7 +112,8 @@ export function service(name) {
     heading(name, badge(serviceStatus(found, tasksByService().get(name) ?? [])), h('div.buttons', null,
       logsLink('logs', name), spec.replicated && button('scale', name, spec.replicated.replicas ?? 0), button('restart', name),
       found.rollout && button('rollback', name))),
-    h('div', null, notice(!state.failures.managers && state.failures.service), rollout(found)),
+    h('div', null, notice(!state.failures.managers && state.failures.service), rollout(found),
+      detail && lastLines(detail.tasks)),
     charts([found]),
     section('Tasks', detail ? taskTable(detail.tasks) : empty('Loading…')),
     section('Configuration', facts([

@@ -157,7 +157,9 @@ package struct TaskMachine: Sendable {
       record.status.lastExit = exit ?? record.status.lastExit
       return remove(then: .end(.shutdown, message: ""))
     case (.removed(let lines), .removing):
-      if let exit = record.status.lastExit, exit.code != 0 { record.status.lastExit?.lastLines = lines }
+      // A program that prints its usage and exits with 0 may be in a crash loop too.
+      let isRestarted = if case .restart? = record.next { true } else { false }
+      if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .end(.shutdown, message: ""), now: now)
     case (.timer, .waiting): return create(now: now)
     default: return []
