@@ -63,7 +63,8 @@ extension ManagerAPI {
     async throws
   {
     let (view, id) = (store.view, NodeID(request.nodeID))
-    guard try AuthorizedCall.ownNode() ?? id == id, view.tasks(onNode: id).contains(where: { $0.spec.container.image == request.reference }) else {
+    let needed: [String?] = view.tasks(onNode: id).flatMap { [$0.spec.container.image, $0.nextImage?.reference] }
+    guard try AuthorizedCall.ownNode() ?? id == id, needed.contains(request.reference) else {
       throw WarrenError(.permissionDenied, "a node may ask for the images of its own tasks only")
     }
     let target = try operations(on: id, for: "the image's destination")

@@ -103,7 +103,10 @@ struct RolloutWait {
     let slow = wanted.filter { !$0.status.isUp || $0.standby != $0.status.standby }.map {
       "\($0.displayName): \($0.status.words)"
     }
-    return held + slow
+    let pulling = tasks.filter { $0.hasNextImage && $0.nextImage != $0.status.nextImage.request }.map {
+      "\($0.displayName): runs on while its node pulls \($0.nextImage.reference)"
+    }
+    return held + slow + pulling
   }
 
   /// What the log of the task that failed last said, as it was kept with the rollout.

@@ -3,7 +3,7 @@ import Logging
 extension Containers {
   /// The parts of a process's cgroup paths (cgroups(7)). If it runs in a container, that one's id is among them.
   package static func cgroupNames(ofProcess pid: Int32) -> Set<String> {
-    Set((KernelText.read("/proc/\(pid)/cgroup") ?? "").split { $0 == "/" || $0 == "\n" }.map(String.init))
+    Set(kernelText("/proc/\(pid)/cgroup").split { $0 == "/" || $0 == "\n" }.map(String.init))
   }
 
   private static let attempts = 10

@@ -26,7 +26,8 @@ struct NodeState: Equatable {
     // Until it has stopped, not only while it is meant to run.
     let live = tasks.filter { !$0.status.state.isTerminal }.map(\.spec.container)
     let referenced = live.flatMap { $0.secretReferences.map(\.reference.valueID) }
-    let logins = Set(live.map(\.image)).compactMap { view.registryLogin(for: $0)?.currentValue }
+    let upcoming = tasks.filter { !$0.status.state.isTerminal }.compactMap(\.nextImage?.reference)
+    let logins = Set(live.map(\.image) + upcoming).compactMap { view.registryLogin(for: $0)?.currentValue }
     for id in referenced + logins {
       guard let secret = view.secretValue(id).flatMap({ view.secret($0.secret) }) else { continue }
       secrets[id] = SecretGrant(isMemoryOnly: secret.isMemoryOnly)

@@ -84,7 +84,8 @@ package struct ServiceUpdate: Sendable {
       try transaction.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task)
       var template = try transaction.bindSecrets(of: spec.task, previous: old.spec.task)
       if isDeclared, template.means(old.spec.task) { template = old.spec.task }
-      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion] where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
+      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart]
+      where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
         spec[keyPath: list] = old.spec[keyPath: list]
       }
       spec.task = old.spec.task
@@ -93,6 +94,8 @@ package struct ServiceUpdate: Sendable {
         new.restore(template, as: restoration, at: now)
       } else {
         new.update(to: template, force: isForced, at: now)
+        // Deploying again is how a user retries, for example after a registry login.
+        if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
     }
     if renewsAnonymousVolumes { try transaction.renewAnonymousVolumes(of: old, disposal: disposal) }

@@ -142,7 +142,7 @@ package struct DeployVerdict {
 extension StoreView {
   /// Whether something is under way that may free a port, memory or a volume for a pending task.
   fileprivate var mayMakeRoom: Bool {
-    if volumes.contains(where: { $0.transfer != nil }) { return true }
+    if cluster?.verifiesData == true || volumes.contains(where: { $0.transfer != nil }) { return true }
     return tasks.contains { task in
       guard task.isPlaced, !task.status.state.isTerminal, task.nodeID.flatMap(node)?.state == .ready else {
         return false

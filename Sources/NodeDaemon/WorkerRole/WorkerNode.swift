@@ -66,9 +66,11 @@ struct WorkerNode: Service {
       guard member != 0 else { return try await remote.loadFromPeer(image, on: nodeID) }
       return try await WarrenClient.connected(to: socket) { try await $0.stub.loadFromPeer(image, on: nodeID) }
     }
+    let warnings = TaskWarnings()
     let catalog = CatalogReconciler(
       socket: KeptSocket(directory: network.configuration.runPath("docker")),
-      routes: DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current), now: { .now }, logger: logger)
+      routes: DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current), warnings: warnings,
+      now: { .now }, logger: logger)
     let runtime = ContainerdRuntime(
       configuration: place, client: client, containers: containers,
       images: images, network: network, logger: logger)
@@ -85,7 +87,7 @@ struct WorkerNode: Service {
     node.memberID = member
     agent = Agent(
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
-      journal: journal, now: { .now }, logger: logger)
+      journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(agent: agent, runtime: runtime, volumes: volumes, cluster: routing, now: { .now })
   }
 

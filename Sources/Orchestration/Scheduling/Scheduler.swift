@@ -28,8 +28,14 @@ package enum Scheduler {
     var load = ClusterLoad(nodes: nodes)
     var pending: [ClusterTask] = []
     var taken: Set<Turn> = []
+    var nodesWithImage: [Turn: NodeID] = [:]
     for task in tasks {
       if task.supersededBy != 0 { taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy)) }
+      // Not for the same reference: a forced update spreads the tasks anew.
+      if let next = task.nextImage, next.reference != task.spec.container.image {
+        let turn = Turn(service: task.serviceID, slot: task.slot, revision: next.revision)
+        nodesWithImage[turn] = [nodesWithImage[turn], task.nodeID].compactMap(\.self).min()
+      }
       if task.status.state != .pending { load.add(task, now: now) } else if task.desiredState == .running { pending.append(task) }
     }
     if pending.isEmpty { return ([], [:], nil) }
@@ -45,7 +51,8 @@ package enum Scheduler {
       return isSuccessor == isOther ? isEarlier(left, right) : isSuccessor
     }
     for task in order {
-      let next = place(task, on: &load, &binder, now: now)
+      let preferred = nodesWithImage[Turn(service: task.serviceID, slot: task.slot, revision: task.revision)]
+      let next = place(task, preferring: preferred, on: &load, &binder, now: now)
       if next != task { changed.append(next) }
       if next.status.state == .pending, let since = load.mismatches(of: task).values.min() {
         let due = since + ClusterLoad.failureMemory
@@ -71,9 +78,14 @@ package enum Scheduler {
     return zip(fitting, load.preferences(fitting, for: task)).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
-  private static func place(_ task: ClusterTask, on load: inout ClusterLoad, _ binder: inout VolumeBinder, now: Timestamp) -> ClusterTask {
+  private static func place(
+    _ task: ClusterTask, preferring node: NodeID?, on load: inout ClusterLoad, _ binder: inout VolumeBinder,
+    now: Timestamp
+  ) -> ClusterTask {
     var task = task
-    switch choose(for: task, binder.demand(of: task), load) {
+    var demand = binder.demand(of: task)
+    if task.slot > 0, demand.preferred == nil, demand.followers.isEmpty { demand.preferred = node }
+    switch choose(for: task, demand, load) {
     case .wait(let reason): task.status.message = reason
     case .node(let position):
       if let reason = binder.bind(&task, to: load.nodes[position].node, now: now) {

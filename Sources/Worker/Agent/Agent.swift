@@ -297,6 +297,8 @@ package actor Agent {
     // Its bindings may name outdated data. The manager sends it again once they are verified.
     if task.awaitsVerification { return }
     watch(TaskRecord(assigned: task), found: nil, births)
+    // A node that has lost its journal may be asked for the next image already.
+    if task.nextImage != nil { supervisors[task.id]?.send(.assigned(task)) }
   }
 
   func watch(_ record: TaskRecord, found: RuntimeContainer.State?, _ births: AsyncStream<TaskSupervisor>.Continuation) {

@@ -13,6 +13,10 @@ struct ContainerLifecycle: Sendable {
     try await reconcilers.prepare(request) { try await runtime.create(request.container, with: $0) }
   }
 
+  func fetch(_ request: ImageRequest) async throws {
+    try await runtime.fetch(request, login: await reconcilers.login(for: request.reference))
+  }
+
   /// - Returns: the pid of its process.
   func start(_ container: TaskContainer, isPublished: Bool) async throws -> Int {
     guard isPublished else { return try await runtime.start(container) }

@@ -36,6 +36,9 @@ package protocol NodeReconciler: Sendable {
   /// - Parameter wanted: call it after listing what exists, so that what is made meanwhile is not taken for a leftover.
   func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws
 
+  /// The login for an image's registry, if it keeps one.
+  func login(for image: String) async -> RegistryLogin?
+
   /// Adds what the managers need to know about this node.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
@@ -57,5 +60,6 @@ extension NodeReconciler {
   package func release(_ containerID: String) async throws {}
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {}
   package func describe(_ node: NodeDescription) async -> NodeDescription { node }
+  package func login(for image: String) async -> RegistryLogin? { nil }
   package func leave() async {}
 }

@@ -66,6 +66,13 @@ package struct ReconcilerList: NodeReconciler {
     for element in elements.reversed() { try await element.sweep(wanted) }
   }
 
+  package func login(for image: String) async -> RegistryLogin? {
+    for element in elements {
+      if let login = await element.login(for: image) { return login }
+    }
+    return nil
+  }
+
   package func describe(_ node: NodeDescription) async -> NodeDescription {
     var node = node
     for element in elements { node = await element.describe(node) }

@@ -15,6 +15,8 @@ package protocol ContainerRuntime: Sendable {
   func image(
     for container: TaskContainer, login: RegistryLogin?, progress: @escaping @Sendable (String) -> Void
   ) async throws -> ContainerImage
+  /// Fetches an image that no container needs yet.
+  func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws
   /// Makes the container; its process waits.
   /// - Parameter inputs: valid until this returns.
   func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer

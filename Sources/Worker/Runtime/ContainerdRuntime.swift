@@ -67,6 +67,13 @@ package struct ContainerdRuntime: ContainerRuntime {
     return ContainerImage(image) { try await containerStore.withImageDirectory($0, of: recipe, $1) }
   }
 
+  package func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws {
+    _ = try await images.ensure(
+      request.reference, digest: request.digest, refresh: request.pullPolicy == .always,
+      mayPull: request.pullPolicy != .never, login: login,
+      fromPeer: { try await configuration.shareImage(request.reference) })
+  }
+
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     let image = try inputs.image.prepared("image").prepared
     var created = CreatedContainer(address: "", imageCheck: image.healthCheck, imageDigest: image.pinnableDigest)

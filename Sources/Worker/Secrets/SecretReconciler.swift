@@ -85,7 +85,7 @@ package actor SecretReconciler: NodeReconciler {
     throw CancellationError()
   }
 
-  private func login(for image: String) -> RegistryLogin? {
+  package func login(for image: String) async -> RegistryLogin? {
     guard let registry = (try? ImageReference(image))?.loginName else { return nil }
     return desired.values.first { $0.kind == .registry && $0.name == registry }?.login
   }

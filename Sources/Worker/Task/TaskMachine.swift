@@ -30,6 +30,9 @@ package struct TaskMachine: Sendable {
     /// The engine went away in the middle of making or starting the container, which is not to blame for it.
     case interrupted(message: String)
     case timer
+    case fetched(ImageFetch)
+    case postStartEnded(attempt: Int, failure: String?)
+    case warning(String)
   }
 
   package enum Action: Sendable, Equatable {
@@ -48,6 +51,8 @@ package struct TaskMachine: Sendable {
     /// Remove the files that were kept across its attempts, before anything that follows.
     case removeFiles
     case wait(Duration)
+    /// Fetch the image of the task's successor, in place of any earlier one. Nil only cancels.
+    case fetch(ImageRequest?)
     /// Drop the record, the logs and the machine.
     case forget
   }
@@ -84,6 +89,8 @@ package struct TaskMachine: Sendable {
   var healthReportedAt = Timestamp.epoch
   /// For how long the container ran that is being stopped because it is unwell.
   var ranFor = Duration.zero
+  /// Not journaled: every new session repeats it.
+  private var imageRequest: ImageRequest?
 
   /// - Parameter boot: the one this machine is in.
   package init(record: TaskRecord, boot: BootID) {
@@ -113,7 +120,11 @@ package struct TaskMachine: Sendable {
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
       let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
-      return (changed || isResealed || !led.isEmpty ? [.save] : []) + led + unwantedIfSo(now: now)
+      let save: [Action] = changed || isResealed || !led.isEmpty ? [.save] : []
+      return save + led + request(task.nextImage) + unwantedIfSo(now: now)
+    case (.fetched(let fetch), _) where fetch.request == imageRequest:
+      record.status.nextImage = fetch
+      return [.report(record.status)]
     case (.forgotten, .ended): return filesRemoval + [.forget]
     // Told again and again while a node is removed; each time would wait for the disk.
     case (.forgotten, _) where isForgotten: return []
@@ -171,6 +182,13 @@ package struct TaskMachine: Sendable {
     if record.status.warnings.contains(text) || record.status.warnings.count >= TaskStatus.mostWarnings { return [] }
     record.status.warnings.append(text)
     return [.save, .report(record.status)]
+  }
+
+  private mutating func request(_ image: ImageRequest?) -> [Action] {
+    let wanted = isWanted ? image : nil
+    if wanted == imageRequest { return [] }
+    imageRequest = wanted
+    return [.fetch(wanted)]
   }
 
   private mutating func begin(_ found: RuntimeContainer.State?, now: Timestamp) -> [Action] {
@@ -246,7 +264,7 @@ package struct TaskMachine: Sendable {
 
   private mutating func couldNotStart(_ message: String, now: Timestamp) -> [Action] {
     guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
-    record.status.lastExit = ExitStatus(code: -1, reason: "could not start: \(message)", at: now)
+    record.status.lastExit = ExitStatus(code: -1, reason: ExitStatus.couldNotStart + message, at: now)
     return decide(.couldNotStart, ranFor: .zero, message: message, now: now)
   }
 

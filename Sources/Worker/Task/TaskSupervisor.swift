@@ -77,9 +77,11 @@ package final class TaskSupervisor: Sendable {
       var publication: Task<Void, Never>?
       // A record that is still to be written.
       var backlog: Task<Void, Never>?
+      var download: Task<Void, Never>?
       defer {
         creation?.cancel()
         backlog?.cancel()
+        download?.cancel()
       }
       events: for await event in events {
         // What cancelled work reports is no news of the container.
@@ -131,6 +133,9 @@ package final class TaskSupervisor: Sendable {
             }
             removal = work
             group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
+          case .fetch(let request):
+            download?.cancel()
+            download = request.map { request in Task { await self.fetch(request) } }
           case .wait(let delay):
             group.addTask {
               guard (try? await self.around.clock.sleep(for: delay)) != nil else { return }
@@ -170,6 +175,17 @@ package final class TaskSupervisor: Sendable {
     } catch {
       log(.warning, "task.create-failed", container, error)
       send(failure(error))
+    }
+  }
+
+  private func fetch(_ request: ImageRequest) async {
+    await persistently("image.fetch-interrupted") { [self] in
+      do {
+        try await around.lifecycle.fetch(request)
+        send(.fetched(ImageFetch(request)))
+      } catch  where !around.runtime.isAbsence(error) && !Task.isCancelled {
+        send(.fetched(ImageFetch(request, failure: Self.words(error))))
+      }
     }
   }
 

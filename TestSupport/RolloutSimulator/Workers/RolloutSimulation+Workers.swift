@@ -14,6 +14,9 @@ extension RolloutSimulation {
       if let index = workers[position].position(of: task.id) {
         workers[position].containers[index].task.desiredState = task.desiredState
         workers[position].containers[index].task.isStandby = task.isStandby
+        if let request = task.nextImage, workers[position].containers[index].status.nextImage?.request != request {
+          change(position, index) { $0.nextImage = ImageFetch(request) }
+        }
         if task.desiredState != .running {
           stop(position, index)
         } else if workers[position].containers[index].status.state == .running {

@@ -25,6 +25,10 @@ package struct FakeRuntime: ContainerRuntime {
     return .fake()
   }
 
+  package func fetch(_ request: ImageRequest, login: RegistryLogin?) async throws {
+    try await engine.fetchImage(request.reference, life)
+  }
+
   package func create(_ container: TaskContainer, with inputs: ContainerInputs) async throws -> CreatedContainer {
     try await engine.record(inputs, of: container.id)
     try await engine.create(container.id, life)

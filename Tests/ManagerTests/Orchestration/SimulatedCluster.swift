@@ -24,6 +24,8 @@ struct SimulatedCluster {
   /// Percent of worker steps that go wrong.
   var failureRate = 20
   private(set) var transactions = 0
+  /// Whether workers have each image that a rollout asks for at once.
+  var fetchesImages = true
 
   init(seed: UInt64) { random = SeededGenerator(seed: seed) }
 
@@ -56,6 +58,7 @@ struct SimulatedCluster {
   /// What `ControlLoops` does when woken, until it has nothing to do.
   mutating func work() throws {
     for _ in 0..<100 {
+      if fetchesImages { try answerImageRequests() }
       let before = view.index
       let (services, placement) = agenda.take(now: now) { view.services.map(\.id) }
       if services.isEmpty, !placement { return }
@@ -119,6 +122,16 @@ struct SimulatedCluster {
     containers[id, default: [:]] = containers[id, default: [:]].filter { task, container in
       guard let assigned = assigned[task] else { return false }
       return !(assigned.desiredState != .running && assigned.status.state.isTerminal)
+    }
+  }
+
+  mutating func answerImageRequests(failure: String = "") throws {
+    for task in view.tasks.filter({ $0.nextImage != nil }).sorted(by: { $0.id < $1.id }) {
+      guard let request = task.nextImage, request != task.status.nextImage?.request else { continue }
+      guard let node = task.nodeID, alive.contains(node), !task.status.state.isTerminal else { continue }
+      var status = task.status
+      status.nextImage = ImageFetch(request, failure: failure)
+      try report(task, status, from: node)
     }
   }
 
