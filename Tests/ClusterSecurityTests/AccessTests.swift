@@ -84,7 +84,7 @@ import Testing
     let needSessions: Set = [
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
-      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack",
+      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]

@@ -159,6 +159,27 @@ struct CheckupTests {
     }
   }
 
+  @Test(arguments: [Checkup.Role.liveness, .image])
+  func aComposeOrImageCheckRestartsOnlyAfterItsFirstSuccess(_ role: Checkup.Role) {
+    var (machine, _) = running(imageCheck: check()) {
+      if role == .liveness { $0.liveness = check { $0.waitsForFirstSuccess = true } }
+    }
+    for second in 1...90 {
+      #expect(!machine.handle(.probed(role, attempt: 0, unwell()), now: at(Double(second))).contains(.stop))
+    }
+    #expect(machine.record.status.health?.state == .unhealthy)
+    _ = machine.handle(.probed(role, attempt: 0, well), now: at(91))
+    let later = [101.0, 111, 121].flatMap { machine.handle(.probed(role, attempt: 0, unwell()), now: at($0)) }
+    #expect(later.last == .stop)
+  }
+
+  @Test func timingsChangeTheImagesCheck() {
+    var timings = HealthTimings()
+    timings.retries = 9
+    let begun = running(imageCheck: check()) { $0.imageCheckTimings = timings }.1
+    #expect(begun.contains(.probe(.image, check { $0.retries = 9 }, after: .zero)))
+  }
+
   @Test func theImagesCheckCountsAsBothUnlessTheServiceHasOne() {
     let image = check { $0.probe = .exec(["true"]) }
     var (machine, begun) = running(imageCheck: image) { _ in }

@@ -80,6 +80,9 @@ struct TaskMachineTableTests {
     case .remove: "remove"
     case .wait: "wait"
     case .forget: "forget"
+    case .fetch: "fetch"
+    case .removeFiles: "remove-files"
+    case .runPostStart: "post-start"
     }
   }
 

@@ -34,6 +34,67 @@ import Testing
     return machine
   }
 
+  /// The container exits, and the next attempt starts.
+  private func crash(_ machine: inout TaskMachine) -> [TaskMachine.Action] {
+    let events: [TaskMachine.Event] = [
+      .exited(ExitStatus(code: 1, reason: "", at: start)), .removed(), .timer, .created(CreatedContainer(address: "")),
+      .started(pid: 8),
+    ]
+    return events.flatMap { machine.handle($0, now: start) }
+  }
+
+  @Test func keptFilesAreRemovedOnlyWhenTheTaskIsReplaced() {
+    var machine = running {
+      $0.container.options.keepsFiles = true
+      $0.restart.condition = .onFailure
+    }
+    #expect(!crash(&machine).contains(.removeFiles))
+    _ = machine.handle(.exited(ExitStatus(code: 0, reason: "", at: start)), now: start)
+    #expect(!machine.handle(.removed(), now: start).contains(.removeFiles))
+    var replaced = machine.record.task
+    replaced.desiredState = .shutdown
+    #expect(machine.handle(.assigned(replaced), now: start).contains(.removeFiles))
+  }
+
+  @Test(arguments: [true, false])
+  func postStartRunsAgainAfterAFailureOrWithNewFiles(keepsFiles: Bool) {
+    var machine = running {
+      $0.container.options.keepsFiles = keepsFiles
+      $0.container.options.postStart = [LifecycleHook(command: ["true"])]
+    }
+    #expect(!machine.handle(.postStartEnded(attempt: 0, failure: "hook 1 failed"), now: start).contains(.stop))
+    #expect(machine.record.status.postStartFailure == "post_start hook 1 failed")
+    #expect(crash(&machine).contains(.runPostStart))
+    _ = machine.handle(.postStartEnded(attempt: 1, failure: nil), now: start)
+    #expect(crash(&machine).contains(.runPostStart) == !keepsFiles)
+  }
+
+  @Test func aContainerThatLostItsNetworkRestartsAfterACleanExit() {
+    var machine = running { $0.restart.condition = .onFailure }
+    #expect(machine.handle(.broken(attempt: 0, reason: "stopped with vpn"), now: start).last == .stop)
+    _ = machine.handle(.stopped(ExitStatus(code: 0, reason: "", at: start)), now: start)
+    #expect(states(machine.handle(.removed(), now: start)) == [.waiting])
+  }
+
+  @Test func onlyTheCurrentImageRequestIsAnswered() {
+    var machine = running()
+    let request = ImageRequest(reference: "web:2", revision: 2, at: start)
+    var asked = task()
+    asked.nextImage = request
+    #expect(machine.handle(.assigned(asked), now: start) == [.fetch(request)])
+    #expect(machine.handle(.assigned(asked), now: start).isEmpty)
+    #expect(states(machine.handle(.fetched(ImageFetch(request)), now: start)) == [.running])
+    #expect(machine.handle(.assigned(task()), now: start) == [.fetch(nil)])
+    #expect(machine.handle(.fetched(ImageFetch(request, failure: "late")), now: start).isEmpty)
+  }
+
+  @Test func warningsAreReportedOnceAndBounded() {
+    var machine = running()
+    let actions = (0..<100).flatMap { machine.handle(.warning("refused \($0 / 2)"), now: start) }
+    #expect(states(actions).count == TaskStatus.mostWarnings)
+    #expect(Set(machine.record.status.warnings).count == TaskStatus.mostWarnings)
+  }
+
   @Test func theUsualLife() {
     var machine = machine()
     let begun = machine.handle(.begin(nil), now: start)
@@ -233,7 +294,7 @@ import Testing
           queue.append(.removed())
         case .wait: queue.append(.timer)
         case .forget: forgotten = true
-        case .save, .report, .cancelCreate, .publish: break
+        case .save, .report, .cancelCreate, .publish, .fetch, .removeFiles, .runPostStart: break
         }
       }
     }
@@ -250,7 +311,7 @@ import Testing
           queue.append(.removed())
         case .wait: queue.append(.timer)
         case .forget: forgotten = true
-        case .save, .report, .cancelCreate, .publish, .probe: break
+        case .save, .report, .cancelCreate, .publish, .probe, .fetch, .removeFiles, .runPostStart: break
         }
       }
     }

@@ -139,6 +139,13 @@ extension RandomModel {
     value.dockerAPIPaths = texts()
     value.livePaths = [LivePath(nodeID: NodeID(text()), source: text(), target: text(), copyTargets: texts())]
     value.livePaths[0].inode = UInt64(count())
+    value.keepsFiles = bool()
+    value.unsetEnv = texts()
+    value.cpuShares = count()
+    value.memorySwapBytes = Int64(count()) - 1
+    value.oomScoreAdjust = int(-1000...1000)
+    value.postStart = list { $0.hook() }
+    value.preStop = list { $0.hook() }
     value.exposedPorts = texts()
     value.unknown = unknown()
     return value
@@ -155,6 +162,7 @@ extension RandomModel {
     value.retries = int(1...1000)
     value.startPeriod = duration()
     value.startInterval = duration()
+    value.waitsForFirstSuccess = bool()
     value.unknown = unknown()
     return value
   }
@@ -181,6 +189,7 @@ extension RandomModel {
     value.readiness = optional { $0.healthCheck() }
     value.liveness = optional { $0.healthCheck() }
     value.ignoresImageHealth = bool()
+    value.imageCheckTimings = optional { $0.healthTimings() }
     value.pin = bool()
     value.pidsLimit = count()
     value.unknown = unknown()
@@ -194,6 +203,7 @@ extension RandomModel {
     spec.rollback = updatePolicy()
     spec.startsAfter = texts()
     spec.startsAfterCompletion = texts()
+    spec.startsAfterStart = texts()
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()
@@ -234,6 +244,7 @@ extension RandomModel {
     value.state = pick([.running, .paused, .completed, .staged, .promoted])
     value.strategy = strategy()
     value.promotions = count()
+    value.isPausedByFailure = bool()
     value.promotedAt = pick([nil, time()])
     value.lastLines = texts()
     value.endedAt = pick([nil, time()])
@@ -259,6 +270,10 @@ extension RandomModel {
     value.hasMountedVolumes = bool()
     value.anonymousVolumes = texts()
     value.exposedPorts = texts()
+    value.nextImage = optional { ImageFetch($0.imageRequest(), failure: $0.text()) }
+    value.isPostStartDone = bool()
+    value.postStartFailure = text()
+    value.warnings = texts()
     value.unknown = unknown()
     return value
   }
@@ -292,6 +307,7 @@ extension RandomModel {
     value.volumeNote = text()
     value.expandedHostname = text()
     value.lingers = bool()
+    value.nextImage = optional { $0.imageRequest() }
     value.unknown = unknown()
     return value
   }
@@ -332,6 +348,7 @@ extension RandomModel {
     (0..<int(0...2)).map { _ in
       var value = SecretReference(name: text(), target: text(), mode: UInt32(int(0...0o777)))
       (value.uid, value.gid, value.secretID, value.version) = (UInt32(int(0...9)), UInt32(int(0...9)), SecretID(text()), uint64())
+      value.isOwnedByUser = bool()
       value.unknown = unknown()
       return value
     }

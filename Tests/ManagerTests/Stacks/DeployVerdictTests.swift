@@ -1,0 +1,158 @@
+import ClusterModel
+import ClusterStore
+import Testing
+
+@testable import Manager
+
+/// A stack that follows Compose, on one node, in virtual time.
+@Suite struct DeployVerdictTests {
+  private var cluster = SimulatedCluster(seed: 1)
+  private var since: Timestamp
+
+  init() throws {
+    since = cluster.now
+    try cluster.addNode("n1")
+  }
+
+  private mutating func add(
+    _ name: String, checked: Bool = false, _ edit: (inout ServiceSpec) -> Void = { _ in }
+  ) throws {
+    var spec = ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: name)))
+    spec.labels[ServiceSpec.stackLabel] = "shop"
+    spec.task.container.options.keepsFiles = true
+    spec.update.order = .stopFirst
+    if checked {
+      spec.task.readiness = HealthCheck(.exec(["true"]))
+      spec.task.liveness = spec.task.readiness
+      spec.task.liveness?.waitsForFirstSuccess = true
+    }
+    edit(&spec)
+    try cluster.update { try $0.put(ClusterService(id: ServiceID(name), spec: spec)) }
+    try cluster.work()
+  }
+
+  private mutating func addWeb(after name: String) throws {
+    try add("web") {
+      $0.startsAfter = [name]
+      $0.startsAfterStart = [name]
+    }
+  }
+
+  private func task(_ name: String) -> ClusterTask? {
+    cluster.view.tasks(ofService: ServiceID(name)).first { !$0.status.state.isTerminal }
+  }
+
+  private mutating func report(_ name: String, _ edit: (inout TaskStatus) -> Void) throws {
+    let task = try #require(self.task(name))
+    var status = task.status
+    edit(&status)
+    try cluster.report(task, status, from: "n1")
+    try cluster.work()
+  }
+
+  private mutating func run(_ name: String, _ health: TaskHealth.State? = nil, output: String = "") throws {
+    try report(name) {
+      $0.state = .running
+      $0.health = health.map { TaskHealth(state: $0, isReady: $0 == .healthy, output: output) }
+    }
+  }
+
+  private mutating func crash(_ name: String, times: Int = 1, reason: String = "exited with 1") throws {
+    for _ in 0..<times {
+      try cluster.advance(.seconds(2))
+      try report(name) {
+        $0.state = .waiting
+        $0.attempt += 1
+        $0.message = reason
+        $0.lastExit = ExitStatus(code: 1, reason: reason, at: .epoch)
+        $0.lastExit?.lastLines = ["no password"]
+      }
+    }
+  }
+
+  private mutating func redeploy() throws {
+    for var service in cluster.services {
+      service.update(to: service.spec.task, force: true, at: cluster.now)
+      try cluster.update { try $0.put(service) }
+    }
+    try cluster.work()
+  }
+
+  private func verdict(waitsForNodes: Bool = false) -> DeployVerdict {
+    DeployVerdict(
+      of: cluster.services.map(\.id), in: cluster.view, since: since, now: cluster.now, waitsForNodes: waitsForNodes)
+  }
+
+  private var outcome: String { verdict().failures.isEmpty ? verdict().waiting.isEmpty ? "ok" : "waits" : "fails" }
+
+  @Test mutating func aTaskWithoutACheckHasToRunForItsMonitorTime() throws {
+    try add("web")
+    try run("web")
+    try cluster.advance(.seconds(4))
+    #expect(outcome == "waits")
+    try cluster.advance(.seconds(1))
+    #expect(outcome == "ok")
+  }
+
+  @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
+    try add("db")
+    try crash("db", times: 2)
+    #expect(outcome == "waits")
+    try crash("db", times: 3)
+    #expect(verdict().failures.map(\.lastLines) == [["no password"]])
+  }
+
+  @Test mutating func failuresBeforeTheDeployDoNotCount() throws {
+    try add("db")
+    try crash("db", times: 2, reason: ExitStatus.couldNotStart + "no such image")
+    #expect(outcome == "fails")
+    since = cluster.now
+    #expect(outcome == "waits")
+  }
+
+  @Test mutating func aTaskMayCrashWhileItsDependencyStarts() throws {
+    try add("db", checked: true)
+    try addWeb(after: "db")
+    #expect(task("web") == nil)
+    try run("db", .starting)
+    try crash("web", times: 6)
+    try cluster.advance(.seconds(1))
+    try run("db", .healthy)
+    #expect(outcome == "waits")
+    try crash("web")
+    #expect(outcome == "fails")
+  }
+
+  @Test mutating func anUnhealthyTaskIsWaitedForUnlessItsCheckCannotRun() throws {
+    try add("db", checked: true)
+    try run("db", .unhealthy, output: "exited with 1: server returned 404 not found")
+    #expect(outcome == "waits")
+    try run("db", .unhealthy, output: "exited with 1: /bin/sh: 1: curl: not found")
+    #expect(outcome == "fails")
+  }
+
+  @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 1)])
+  mutating func aServiceThatFitsNoNodeFailsUnlessNodesAreAwaited(_ mode: ServiceSpec.Mode) throws {
+    try add("web") {
+      $0.mode = mode
+      $0.task.placement.constraints = ["node.labels.zone==a"]
+    }
+    #expect(outcome == "waits")
+    try cluster.advance(DeployVerdict.placementGrace)
+    #expect(outcome == "fails" && verdict(waitsForNodes: true).failures.isEmpty)
+  }
+
+  @Test mutating func anUpdateFollowsDependenciesAndOutlastsASlowImport() throws {
+    try add("db", checked: true)
+    try add("web") { $0.startsAfter = ["db"] }
+    try run("db", .healthy)
+    try run("web")
+    try redeploy()
+    try report("db") { $0.state = .shutdown }
+    try run("db", .unhealthy)
+    try cluster.advance(.seconds(90))
+    #expect(cluster.services.allSatisfy { $0.rollout?.state == .running } && task("web")?.desiredState == .running)
+    try run("db", .healthy)
+    #expect(task("web")?.desiredState == .shutdown)
+  }
+}

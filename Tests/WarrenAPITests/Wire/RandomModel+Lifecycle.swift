@@ -1,0 +1,29 @@
+import ClusterModel
+
+extension RandomModel {
+  mutating func hook() -> LifecycleHook {
+    var value = LifecycleHook(command: texts())
+    value.user = text()
+    value.workingDirectory = text()
+    value.env = texts()
+    value.isPrivileged = bool()
+    return value
+  }
+
+  mutating func healthTimings() -> HealthTimings {
+    var value = HealthTimings()
+    value.interval = optional { $0.duration() }
+    value.timeout = optional { $0.duration() }
+    value.retries = optional { $0.int(1...1000) }
+    value.startPeriod = optional { $0.duration() }
+    value.startInterval = optional { $0.duration() }
+    return value
+  }
+
+  mutating func imageRequest() -> ImageRequest {
+    var value = ImageRequest(reference: text(), revision: uint64(), at: time())
+    value.digest = text()
+    value.pullPolicy = pick(ContainerOptions.PullPolicy.allCases)
+    return value
+  }
+}
