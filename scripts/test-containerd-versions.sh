@@ -12,49 +12,6 @@ if [ "${1:-}" = --smoke ]; then
   shift
 fi
 [ $# -gt 0 ] || set -- 1.6 1.7 2 crun
-store=$PWD/.build/containerd-versions
-mkdir -p "$store"
-
-# The Debian mirror that this machine uses.
-# shellcheck disable=SC2016
-mirror() { apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep -m1 '/debian/\?$'; }
-
-# apt with lists and a cache of its own; proxies and the like stay the machine's.
-other_apt() { APT_CONFIG=$store/apt.conf apt-get -qq "$@"; }
-
-prepare_apt() {
-  [ ! -e "$store/apt.conf" ] || return 0
-  local from suite
-  from=$(mirror)
-  mkdir -p "$store"/lists/partial "$store"/cache/archives/partial
-  for suite in trixie sid; do
-    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $from $suite main"
-  done >"$store/sources.list"
-  cat >"$store/apt.conf.new" <<EOF
-Dir::Etc::sourcelist "$store/sources.list";
-Dir::Etc::sourceparts "-";
-Dir::State::lists "$store/lists";
-Dir::Cache "$store/cache";
-APT::Sandbox::User "root";
-EOF
-  APT_CONFIG=$store/apt.conf.new apt-get -qq update
-  mv "$store/apt.conf.new" "$store/apt.conf"
-}
-
-# unpack FOLDER PACKAGE/SUITE: prints the folder of its programs.
-unpack() {
-  local folder=$store/$1 archive
-  if [ ! -d "$folder" ]; then
-    prepare_apt
-    rm -rf "$folder.new"
-    mkdir -p "$folder.new/archive"
-    (cd "$folder.new/archive" && other_apt download "$2")
-    for archive in "$folder.new"/archive/*.deb; do dpkg -x "$archive" "$folder.new"; done
-    rm -rf "$folder.new/archive"
-    mv "$folder.new" "$folder"
-  fi
-  echo "$folder/usr/bin"
-}
 
 # run NAME: in a mount namespace of its own, so that nothing it mounts stays.
 run() {
@@ -71,8 +28,8 @@ for name in "$@"; do
   unset WARREN_TEST_CONTAINERD WARREN_TEST_RUNTIME
   case $name in
     1.6) ;;
-    1.7) WARREN_TEST_CONTAINERD=$(unpack containerd-1.7 containerd/trixie)/containerd ;;
-    2) WARREN_TEST_CONTAINERD=$(unpack containerd-2 containerd/sid)/containerd ;;
+    1.7) WARREN_TEST_CONTAINERD=$(scripts/debian-package.sh containerd trixie)/usr/bin/containerd ;;
+    2) WARREN_TEST_CONTAINERD=$(scripts/debian-package.sh containerd sid)/usr/bin/containerd ;;
     crun)
       command -v crun >/dev/null || scripts/dependencies.sh crun
       WARREN_TEST_RUNTIME=$(command -v crun)
