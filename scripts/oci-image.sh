@@ -28,7 +28,8 @@ blob() {
 
 layer=$(blob "$work/layer.tar.gz")
 cat >"$work/config.json" <<JSON
-{"architecture":"$architecture","os":"linux","created":"1970-01-01T00:00:00Z","config":$settings,"rootfs":{"type":"layers","diff_ids":["sha256:$diff_id"]}}
+{"architecture":"$architecture","os":"linux","created":"1970-01-01T00:00:00Z","config":$settings,
+"history":[{"created":"1970-01-01T00:00:00Z"}],"rootfs":{"type":"layers","diff_ids":["sha256:$diff_id"]}}
 JSON
 config=$(blob "$work/config.json")
 cat >"$work/manifest.json" <<JSON

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated mutants data standin e2e chaos faults containerd upgrade release lima package clone vm"
+all="test generated mutants data standin e2e compose chaos faults containerd upgrade release lima package clone vm"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 # Random runs use seed 1 and this seed, which changes with each commit.
@@ -40,7 +40,7 @@ check_generated_code() {
 begin test-all
 purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
-if [[ " ${parts[*]} " =~ \ (e2e|package)\  ]]; then purposes+=(conda); fi
+if [[ " ${parts[*]} " =~ \ (e2e|compose|package)\  ]]; then purposes+=(conda); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
 for part in "${parts[@]}"; do
   case $part in
@@ -64,6 +64,12 @@ for part in "${parts[@]}"; do
       need_debug
       required browser scripts/dependencies.sh browser
       step e2e test/e2e/run.sh --test-all "$staged/warren"
+      ;;
+    compose)
+      need_debug
+      step compose-docker test/comparison/run.sh docker
+      step compose-warren test/comparison/run.sh "$staged/warren"
+      step compose-docker-builds env BUILDER=docker test/comparison/run.sh "$staged/warren" test/comparison/builds/*
       ;;
     chaos)
       need_debug

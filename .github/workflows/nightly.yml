@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [generated mutants standin, e2e chaos faults, containerd, upgrade, release lima package, clone, vm]
+        parts: [generated mutants standin, e2e chaos faults, compose, containerd, upgrade, release lima package, clone, vm]
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3-bookworm

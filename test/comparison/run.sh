@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# run.sh docker|record|BINARY [FILE...]: runs these cases, or all, on a new test host, as root. See README.md.
+set -euo pipefail
+E2E=$(realpath "$(dirname "$0")/../e2e")
+for library in machine lib programs ../comparison/host; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+
+mode=${1:-}
+builder=${BUILDER:-buildah}
+[[ $builder =~ ^(buildah|docker)$ ]] || { echo "error: BUILDER must be buildah or docker" >&2 && exit 2; }
+if [[ $mode != docker && $mode != record ]]; then
+  [[ -f $mode && -x $mode ]] || { echo "usage: run.sh docker|record|BINARY [FILE...]" >&2 && exit 2; }
+  WARREN=$(realpath "$mode")
+  export WARREN
+  mode=warren
+fi
+shift
+[ $# -gt 0 ] || set -- "$COMPARISON"/{cases,builds}/*.txt
+cases=()
+for file; do cases+=("$(realpath -e "$file")"); done
+[ "$(id -u)" = 0 ] || { echo "error: the comparison makes namespaces; run it as root" >&2 && exit 1; }
+
+finish() {
+  local status=$?
+  [ $status = 0 ] || failed=$((failed + 1))
+  machine_power_off
+  [ -z "${CGROUP:-}" ] || machine_remove_cgroups
+  if [ "$failed" = 0 ]; then rm -rf "$MACHINE"; else echo "kept for inspection: $MACHINE"; fi
+  echo "${passed:?} passed, $failed failed"
+  exit $((failed > 0))
+}
+MACHINE=$(mktemp -d /tmp/warren-comparison.XXXXXX)
+trap finish EXIT
+trap 'exit 130' INT TERM
+# A failed case prints its own log.
+evidence() { :; }
+
+unpack_docker() {
+  local package root compose
+  mkdir -p "$MACHINE"/{bin,.docker/cli-plugins}
+  for package in docker.io docker-cli docker-buildx; do
+    root=$("$E2E/../../scripts/debian-package.sh" $package sid)
+    find "$root/usr" -type f -executable -name 'docker*' -exec ln -st "$MACHINE/bin" {} +
+  done
+  compose=$(program docker-compose)
+  ln -s "$compose" "$MACHINE/bin"
+  ln -s /usr/bin/tini-static "$MACHINE/bin/docker-init"
+  # Docker runs iptables several times for each port. With the nftables backend, 1,000 ports block it for minutes.
+  ln -s /usr/sbin/iptables-legacy "$MACHINE/bin/iptables"
+  mv "$MACHINE/bin/docker-buildx" "$MACHINE/.docker/cli-plugins"
+  echo '{"features": {"containerd-snapshotter": true}}' >"$MACHINE/docker.json"
+}
+
+# Warren prefers the other builders, so the test host hides them. buildah gets a store of its own.
+buildah_start() {
+  mkdir -p /var/lib/containers "$MACHINE/disk/containers"
+  on_host mount --bind "$MACHINE/disk/containers" /var/lib/containers
+  for file in /usr/bin/{docker,podman}; do [ ! -e "$file" ] || on_host mount --bind /dev/null "$file"; done
+}
+buildah_load() { on_host buildah pull --quiet "oci-archive:$1"; }
+
+machine_boot
+start_surroundings
+if [[ $mode != warren || $builder = docker ]]; then unpack_docker; fi
+if [[ $mode = warren && ${cases[*]} = */builds/* ]]; then
+  "${builder}_start"
+  load_images "$builder"
+fi
+compare "$mode" "${cases[@]}"
