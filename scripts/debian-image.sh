@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# debian-image.sh postgres|redis|nginx|app OUT.tar: makes the image NAME:debian from the packages of this machine's Debian mirror, without
+# debian-image.sh postgres|redis|nginx|prometheus|app OUT.tar: makes the image NAME:debian from the packages of this machine's Debian mirror, without
 # a registry. Each behaves like the official image as far as the demo and the tests need. Needs root and mmdebstrap.
 set -euo pipefail
 kind=$1 out=$2
@@ -37,11 +37,17 @@ if [ "$(id -u)" = 0 ]; then
   exec setpriv --reuid postgres --regid postgres --clear-groups "$0" "$@"
 fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
+  [ -n "${POSTGRES_PASSWORD:-}" ] || { echo "error: a new database needs POSTGRES_PASSWORD" >&2 && exit 1; }
   printf %s "$POSTGRES_PASSWORD" >/tmp/password
   initdb --pwfile /tmp/password --auth-local trust --auth-host scram-sha-256
   rm /tmp/password
   echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
   printf "listen_addresses = '*'\njit = off\n" >>"$PGDATA/postgresql.conf"
+  if [ -d /docker-entrypoint-initdb.d ]; then
+    pg_ctl start --options "-c listen_addresses=''"
+    for script in /docker-entrypoint-initdb.d/*.sql; do psql -v ON_ERROR_STOP=1 -f "$script"; done
+    pg_ctl stop
+  fi
 fi
 exec "$@"
 END
@@ -59,12 +65,18 @@ END
     echo 'user nginx; events {} http { access_log off; include /etc/nginx/conf.d/*.conf; }' >"$root/etc/nginx/nginx.conf"
     config='"Cmd":["nginx","-e","stderr","-g","daemon off;"],"StopSignal":"SIGQUIT"'
     ;;
+  prometheus)
+    extract prometheus
+    install -d -o 999 -g 999 "$root/prometheus"
+    config='"Entrypoint":["prometheus"],"User":"prometheus","Volumes":{"/prometheus":{}},
+      "Cmd":["--config.file=/etc/prometheus/prometheus.yml","--storage.tsdb.path=/prometheus"]'
+    ;;
   app)
     extract busybox,postgresql-client-15,redis-tools
     config='"Cmd":["busybox","httpd","-f","-p","8000","-h","/app"],"Env":["PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin"]'
     ;;
   *)
-    echo "error: there is no image '$kind'; use postgres, redis, nginx or app" >&2
+    echo "error: there is no image '$kind'; use postgres, redis, nginx, prometheus or app" >&2
     exit 2
     ;;
 esac
