@@ -9,6 +9,7 @@ extension StoreTransaction: ReconcilerTransaction {
   package var services: StoreTable<ClusterService> { view.services }
   package var volumes: StoreTable<ClusterVolume> { view.volumes }
   package var isVerifyingData: Bool { view.cluster?.verifiesData == true }
+  package func mayDelete(_ service: ClusterService) -> Bool { !view.hasDependantsToStop(service) }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   package func mayStart(_ service: ClusterService) -> Bool { view.blockers(of: service).isEmpty }

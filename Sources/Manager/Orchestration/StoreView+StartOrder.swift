@@ -11,6 +11,17 @@ extension StoreView {
     return ordered + awaited.filter { !ordered.contains($0) }
   }
 
+  /// When a whole stack is deleted, an application stops before its database, so that it can still write to it.
+  func hasDependantsToStop(_ service: ClusterService) -> Bool {
+    let name = service.spec.name
+    let members = service.spec.stack.map(services(ofStack:)) ?? []
+    guard members.allSatisfy(\.deleting) else { return false }
+    return members.contains { other in
+      other.spec.task.followsCompose && other.spec.startsAfter.contains(name)
+        && StartOrder.path(from: name, to: other.spec.name) { self.service(named: $0)?.spec.startsAfter ?? [] } == nil
+    }
+  }
+
   private func hasRun(_ awaited: AwaitedJob) -> Bool {
     guard let job = service(named: awaited.job), !job.deleting, job.spec.mode.replicas != 0 else { return false }
     return job.revision == awaited.jobRevision && hasCompleted(job)

@@ -24,7 +24,7 @@ package struct Agenda {
   /// The beginning, from a view: all that changes afterwards is noted.
   package mutating func begin(with nodes: some Sequence<ClusterNode>, _ services: some Sequence<ClusterService>) {
     rolling = Set(services.lazy.filter(\.isRolling).map(\.id))
-    waiting = Set(services.lazy.filter(\.mayWaitForOthers).map(\.id))
+    waiting = Set(services.lazy.filter { $0.mayWaitForOthers || $0.deleting }.map(\.id))
     isMoving = nodes.contains(where: \.isBeingLeft)
     addEverything()
   }
@@ -54,7 +54,7 @@ package struct Agenda {
       // A task may wait for one of its own to let go of data that it now asks for again.
       if let old, old.revision != new.revision { placement = true }
       if let old, old.pins.contains(where: { new.pins[$0.key] != $0.value }) { placement = true }
-      if new.mayWaitForOthers { waiting.insert(new.id) } else { waiting.remove(new.id) }
+      if new.mayWaitForOthers || new.deleting { waiting.insert(new.id) } else { waiting.remove(new.id) }
     } else if let old {
       services.remove(old.id)
       rolling.remove(old.id)

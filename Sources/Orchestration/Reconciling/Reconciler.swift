@@ -33,7 +33,9 @@ package struct Reconciler {
     let nodes = NodeDirectory(transaction.nodes)
     for id in services {
       // What it waits for wakes it, see `Agenda`.
-      guard var service = transaction.service(id), case let isHeld = !transaction.mayStart(service), !isHeld || !service.waitsToStart else {
+      guard var service = transaction.service(id), case let isHeld = !transaction.mayStart(service), !isHeld || !service.waitsToStart,
+        !service.deleting || transaction.mayDelete(service)
+      else {
         outcome.done[id] = .some(nil)
         continue
       }

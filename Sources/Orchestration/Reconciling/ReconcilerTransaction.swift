@@ -13,6 +13,8 @@ package protocol ReconcilerTransaction {
   var volumes: Volumes { get }
   /// After a restore, until the records of data have been compared with the nodes' disks.
   var isVerifyingData: Bool { get }
+  /// Whether the services that have to stop before this one are gone.
+  func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?
   func tasks(ofService id: ServiceID) -> [ClusterTask]
   /// Whether all is up, or complete, that has to be before the service gets its first tasks or is updated.
