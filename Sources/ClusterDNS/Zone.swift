@@ -14,6 +14,9 @@ struct Zone {
   private enum Key: Hashable {
     case name(String)
     case address(IPv4Address)
+
+    /// Compose names a container `shop-db-1`, and its first version `shop_db_1`.
+    static func container(_ name: String) -> Key { .name(String(name.lowercased().map { $0 == "_" ? "-" : $0 })) }
   }
 
   var range: IPv4Subnet?
@@ -43,7 +46,10 @@ struct Zone {
     let suffix = ".\(ClusterResolver.domain)"
     let isOurs = name.hasSuffix(suffix)
     let shortName = isOurs ? String(name.dropLast(suffix.count)) : name
-    if let service, let asker, let found = addresses(of: shortName, for: asker, of: service) {
+    if let service, let asker,
+      let found = addresses(of: shortName, in: networks, for: asker, of: service)
+        ?? addresses(ofQualified: shortName, for: asker, of: service)
+    {
       let isWanted = type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.any
       // A program that binds to a name takes the first address.
       let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
@@ -55,9 +61,18 @@ struct Zone {
     return asker?.isInternal ?? (range != nil) ? .blocked : .forward
   }
 
-  /// Nil when the name does not exist in the asker's networks.
-  private func addresses(of name: String, for asker: ZoneService.Task, of home: ZoneService) -> [IPv4Address]? {
-    let networks = asker.networks
+  /// Docker's `NAME.NETWORK`, for a stack's tasks.
+  private func addresses(
+    ofQualified name: String, for asker: ZoneService.Task, of home: ZoneService
+  ) -> [IPv4Address]? {
+    guard asker.isInStack, let network = asker.networks.first(where: { name.hasSuffix(".\($0)") }) else { return nil }
+    return addresses(of: String(name.dropLast(network.count + 1)), in: [network], for: asker, of: home)
+  }
+
+  /// Nil when the name does not exist in these networks.
+  private func addresses(
+    of name: String, in networks: [String], for asker: ZoneService.Task, of home: ZoneService
+  ) -> [IPv4Address]? {
     // Two stacks that share a network may both have a `db`. The one of the asker's own stack, `shop_db` for `shop_web`, wins.
     func services(named name: String, _ networks: [String]) -> [ZoneService] {
       let all = self.services(named: name, networks)
@@ -79,6 +94,9 @@ struct Zone {
       return found.flatMap(ready)
     }
     var tasks = matches(.name(name)).flatMap(\.tasks).filter { $0.hostname.lowercased() == name }
+    for service in matches(.container(name)) {
+      tasks += service.tasks.filter { Self.containerKey(of: $0, in: service) == .container(name) }
+    }
     // An alias and a node's id may both have dots.
     for dot in name.indices where name[dot] == "." {
       let label = name[dot...].dropFirst()
@@ -112,6 +130,11 @@ struct Zone {
     let names = [service.name] + service.networks.flatMap(\.aliases) + service.tasks.map(\.hostname)
     let addresses = ([service.virtualIP] + service.networks.map(\.address)).compactMap(\.self)
     return names.map { .name($0.lowercased()) } + (addresses + service.tasks.map(\.address)).map(Key.address)
+      + service.tasks.compactMap { containerKey(of: $0, in: service) }
+  }
+
+  private static func containerKey(of task: ZoneService.Task, in service: ZoneService) -> Key? {
+    task.isInStack ? .container("\(service.name)-\(task.label)") : nil
   }
 
   /// The address of a name under `in-addr.arpa`.

@@ -14,6 +14,7 @@ package struct ZoneService: Hashable, Sendable, Codable {
     package var rank = 1
     /// Its queries are not forwarded: it is in internal networks only, or asks servers of its own next.
     package var isInternal = false
+    package var isInStack = false
     /// What its own names mean to itself; nil for the same as to others.
     package var ownAddress: IPv4Address?
 

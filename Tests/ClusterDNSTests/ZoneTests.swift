@@ -70,7 +70,10 @@ import Testing
   private static var stackService: ZoneService {
     let networks = [NetworkAttachment(name: "front", aliases: ["web"]), NetworkAttachment(name: "back")]
     var web = service("shop_web", 103, in: networks, tasks: [(7, "1", 2), (8, "1", 3)])
-    for index in web.tasks.indices { web.tasks[index].ownAddress = web.tasks[index].address }
+    for index in web.tasks.indices {
+      web.tasks[index].isInStack = true
+      web.tasks[index].ownAddress = web.tasks[index].address
+    }
     return web
   }
 
@@ -80,6 +83,14 @@ import Testing
     #expect(ask(name, from: 7) == only(7))
     #expect(ask("web", from: 6) == only(103))
     #expect(ask("app", from: 2) == only(100), "outside a stack the name stays the virtual IP")
+  }
+
+  @Test mutating func composesOtherNamesResolveInAStack() {
+    zone.set("w", to: Self.stackService)
+    for name in ["shop-web-1", "shop_web_1"] { #expect(ask(name, from: 6) == only(8)) }
+    #expect(ask("db.back", from: 7) == only(101))
+    #expect(ask("db.front", from: 7) == .forward)
+    #expect(ask("db.back", from: 2) == .forward, "outside a stack")
   }
 
   @Test mutating func roundRobinReplicasSeeThemselvesFirst() {

@@ -12,11 +12,15 @@ package struct HostFiles: Sendable, Equatable {
   /// - Parameters:
   ///   - address: the task's address on the bridge; nil until it has one, and with the node's own network.
   ///   - nodeHosts: the node's `/etc/hosts`, whose names are known, too; nil for none.
-  package init(hostname name: String, address: String?, resolver: String, nodeHosts: String? = nil) {
+  ///   - domain: makes `NAME.DOMAIN` the canonical name, which `hostname -f` prints.
+  package init(
+    hostname name: String, address: String?, resolver: String, nodeHosts: String? = nil, domain: String = ""
+  ) {
+    let names = domain.isEmpty ? name : "\(name).\(domain) \(name)"
     hostname = name + "\n"
     hosts =
       (nodeHosts.map { $0 + "\n" } ?? "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n")
-      + (address.map { "\($0)\t\(name)\n" } ?? "127.0.1.1\t\(name)\n")
+      + "\(address ?? "127.0.1.1")\t\(names)\n"
     self.resolver = resolver
   }
 

@@ -197,6 +197,7 @@ extension ZoneService {
       var task = Task(address: endpoint.address, label: label, hostname: endpoint.hostname, networks: endpoint.networks)
       (task.isBackend, task.isInternal) = (backends.contains(endpoint.id), route.confined.contains(endpoint.id) || endpoint.hasOwnDNS)
       task.rank = task.isBackend ? 3 : endpoint.state == .onBridge ? 0 : endpoint.state == .stopping ? 1 : 2
+      task.isInStack = endpoint.isInStack
       task.ownAddress = endpoint.fixedAddress ?? (endpoint.isInStack ? endpoint.address : nil)
       return task
     }

@@ -18,13 +18,14 @@ struct NameFiles: Sendable {
       logger.warning("network.no-name-server", metadata: ["id": "\(container.id)", "fix": "--dns"])
     }
     let nodeHosts = mode == .host ? HostFiles.nodeHosts() : nil
-    let files = HostFiles(hostname: hostname, address: nil, resolver: resolver, nodeHosts: nodeHosts)
+    let files = HostFiles(
+      hostname: hostname, address: nil, resolver: resolver, nodeHosts: nodeHosts, domain: domain(of: container))
     try customized(files, for: container).write(to: directories.path(container.id))
   }
 
   func writeHosts(for container: TaskContainer, hostname: String, address: String?) throws {
     let address = container.task.spec.fixedAddresses.first?.description ?? address
-    let files = HostFiles(hostname: hostname, address: address, resolver: "")
+    let files = HostFiles(hostname: hostname, address: address, resolver: "", domain: domain(of: container))
     try customized(files, for: container).writeHosts(to: directories.path(container.id))
   }
 
@@ -46,6 +47,13 @@ struct NameFiles: Sendable {
         logger.debug("container.old-name-servers", metadata: ["container": "\(id)", "error": "\(error)"])
       }
     }
+  }
+
+  /// The `domainname` of a stack's service.
+  private func domain(of container: TaskContainer) -> String {
+    let spec = container.task.spec.container
+    guard spec.labels[ServiceSpec.stackLabel] != nil else { return "" }
+    return spec.options.sysctls.map(\.keyAndValue).last { $0.key == "kernel.domainname" }?.value ?? ""
   }
 
   private func customized(_ files: HostFiles, for container: TaskContainer) -> HostFiles {
