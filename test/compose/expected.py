@@ -151,7 +151,20 @@ def container_options(service: Json) -> Json:
     }
 
 
+def capabilities(service: Json, key: str) -> list[str]:
+    return [name.upper().removeprefix("CAP_") for name in service.get(key, [])]
+
+
+def hostname(service: Json, config: Json) -> str | None:
+    if service.get("hostname") or not follows_compose(service):
+        return service.get("hostname")
+    if networking("", service, config)["network"] == "NETWORK_MODE_HOST":
+        return "{{.Node.Hostname}}"
+    return config["services"].get(network_owner(service, config), {}).get("hostname")
+
+
 def container(key: str, service: Json, config: Json) -> Json:
+    added = capabilities(service, "cap_add")
     restriction = security_options(service).get("no-new-privileges")
     signal = service.get("stop_signal", "").upper()
     mounts = [tmpfs_mount(text) for text in service.get("tmpfs", [])]
@@ -164,12 +177,12 @@ def container(key: str, service: Json, config: Json) -> Json:
         "env": variables(service),
         "user": service.get("user"),
         "workingDirectory": service.get("working_dir"),
-        "hostname": service.get("hostname"),
+        "hostname": hostname(service, config),
         "labels": STACK_LABEL,
         "mounts": list({mount["target"]: mount for mount in mounts}.values()),
         "readOnly": service.get("read_only"),
-        "capAdd": [name.upper().removeprefix("CAP_") for name in service.get("cap_add", [])],
-        "capDrop": [name.upper().removeprefix("CAP_") for name in service.get("cap_drop", [])],
+        "capAdd": added,
+        "capDrop": [name for name in capabilities(service, "cap_drop") if name not in added or "ALL" in added],
         "devices": [
             f"{device['source']}:{device['target']}:{device.get('permissions', 'rwm')}"
             for device in service.get("devices", [])

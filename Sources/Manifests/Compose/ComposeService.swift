@@ -128,6 +128,14 @@ struct ComposeService {
       else { throw DocumentError(networkOwner.place, "'\(networkOwner.name)' is no service of this file; use network_mode: service:NAME") }
       spec.task.networkOf = owner
     }
+    if followsCompose, spec.task.container.hostname.isEmpty {
+      // Docker gives a container the host name of the network that it shares.
+      spec.task.container.hostname =
+        spec.task.network == .host ? "{{.Node.Hostname}}" : siblings.hostnames[spec.task.networkOf] ?? ""
+    }
+    // Docker keeps a capability that is both added and dropped, unless all are added.
+    let added = spec.task.container.capAdd
+    if reading.isStack, !added.contains("ALL") { spec.task.container.capDrop.removeAll(where: added.contains) }
     if isJob || siblings.awaitedJobs.contains(key) {
       // It could never complete if it were restarted after a success.
       if spec.task.restart.condition == .any { spec.task.restart.condition = statesRestart || isJob ? .onFailure : .none }

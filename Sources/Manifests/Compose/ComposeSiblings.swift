@@ -3,6 +3,8 @@ struct ComposeSiblings {
   /// The cluster's name of each enabled service, by its key.
   private(set) var namesByKey: [String: String] = [:]
   private(set) var namesByContainerName: [String: String] = [:]
+  /// The `hostname` of each service, by the cluster's name.
+  private(set) var hostnames: [String: String] = [:]
   /// The aliases that `links` give to each key.
   private(set) var linkAliases: [String: [String]] = [:]
   /// The keys that a service waits for with `service_completed_successfully`.
@@ -18,6 +20,7 @@ struct ComposeSiblings {
     linksFormCycle = DependencyCycle.member(among: enabled.map(\.key), edges: Dictionary(edges) { $1 }) != nil
     for service in enabled {
       namesByKey[service.key] = service.spec.name
+      hostnames[service.spec.name] = service.spec.task.container.hostname
       if !service.containerName.isEmpty, namesByContainerName[service.containerName] == nil {
         namesByContainerName[service.containerName] = service.spec.name
       }
