@@ -52,7 +52,7 @@ run_cases() {
   local file name
   mkdir -p "$MACHINE/projects"
   # shellcheck disable=SC2016 # for the inner shell
-  printf '%s\0' "${@:2}" | on_host xargs -0 -n 1 -P 12 sh -c 'project=~/projects/$(basename "$2" .txt)
+  printf '%s\0' "${@:2}" | on_host xargs -0 -n 1 -P 14 sh -c 'project=~/projects/$(basename "$2" .txt)
     if "$0" "$1" "$2" "$project" >"$project.log" 2>&1; then touch "$project.passed"; fi' "$COMPARISON/compare.py" "$1"
   for file in "${@:2}"; do
     name=$(basename "$file" .txt)
@@ -65,7 +65,8 @@ compare() {
   local side=${1/record/docker} file together rebooting
   "${side}_start"
   load_images "$side"
-  mapfile -t together < <(grep -L '^alone: ' "${@:2}")
+  # The cases with the most deploys take longest, so they start first.
+  mapfile -t together < <(grep -LZ '^alone: ' "${@:2}" | xargs -0r grep -Hcw up | sort -t: -k2nr | cut -d: -f1)
   [ ${#together[@]} = 0 ] || run_cases "$1" "${together[@]}"
   for file in "${@:2}"; do
     if grep -q '^alone: ' "$file"; then run_cases "$1" "$file"; fi
