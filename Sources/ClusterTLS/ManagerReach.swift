@@ -9,17 +9,22 @@ import NIOPosix
 package final class ManagerReach: Sendable {
   package let addresses: [HostPort]
   private let failures = DialFailures()
+  private let fallback: PortFallback
   private let found = NIOLockedValueBox<[HostPort: Result<[NIOCore.SocketAddress], WarrenError>]>([:])
 
   /// - Throws: `invalidArgument` when one of them is not `HOST:PORT`, or there is none.
-  package init(_ addresses: [String]) throws(WarrenError) {
+  package init(_ addresses: [String], defaultPorts: OwnPort = .api) throws(WarrenError) {
     if addresses.isEmpty { throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one") }
     var parsed: [HostPort] = []
     for address in addresses { parsed.append(try HostPort(manager: address)) }
     self.addresses = parsed
+    fallback = PortFallback(defaultPorts)
   }
 
-  package init(_ address: HostPort) { addresses = [address] }
+  package init(_ address: HostPort) {
+    addresses = [address]
+    fallback = PortFallback(.api)
+  }
 
   /// A transport to the first of them that can be reached, and when that one is lost, to the next. Names are looked up at each attempt.
   /// - Parameter serviceConfig: by default a call does not wait for a manager that cannot be reached.
@@ -38,6 +43,12 @@ package final class ManagerReach: Sendable {
         config.connection.keepalive = .init(time: .seconds(10), timeout: .seconds(5), allowWithoutCalls: false)
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
+        config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures] channel in
+          channel.eventLoop.makeCompletedFuture {
+            let handler = PortFallback.Handler(fallback, failures: failures)
+            try channel.pipeline.syncOperations.addHandler(handler, position: .first)
+          }
+        }
         tls.secure(&config, failures: failures)
       },
       resolverRegistry: registry, serviceConfig: serviceConfig)
@@ -49,7 +60,7 @@ package final class ManagerReach: Sendable {
       switch found.withLockedValue({ $0[address] }) {
       case .failure(let error): "\(address): \(error.message)"
       case .success(let targets):
-        "\(address): \(targets.lazy.compactMap { self.failures[$0.dialText] }.first?.message ?? "it did not answer; look at its log, then try again")"
+        "\(address): \(targets.lazy.compactMap(failure).first?.message ?? "it did not answer; look at its log, then try again")"
       case nil: "\(address): it was not tried"
       }
     }
@@ -59,9 +70,19 @@ package final class ManagerReach: Sendable {
   package var reason: WarrenError? {
     switch addresses.first.flatMap({ address in found.withLockedValue { $0[address] } }) {
     case .failure(let error): error
-    case .success(let targets): targets.lazy.compactMap { self.failures[$0.dialText] }.first
+    case .success(let targets): targets.lazy.compactMap(failure).first
     case nil: nil
     }
+  }
+
+  private func failure(at target: NIOCore.SocketAddress) -> WarrenError? {
+    guard let first = failures[target.dialText] else { return nil }
+    guard let second = fallback.second(of: target), let other = failures[second.dialText] else { return first }
+    // Only a manager shows a certificate on the second port, so that is the one to tell of.
+    if other.code == .unauthenticated { return other }
+    guard fallback.hasListener(at: target) else { return first }
+    let hint = "if a service publishes that port, open \(second.port ?? 0)/tcp, the second port of the API"
+    return WarrenError(first.code, "\(first.message); \(hint)", reason: first.reason)
   }
 
   /// Whether somebody answered who is not believed: to try again is of no use then.
@@ -83,7 +104,8 @@ package final class ManagerReach: Sendable {
       }
     }
     if targets.isEmpty { throw RPCError(code: .unavailable, message: "no address of a manager can be resolved") }
-    return targets.count == 1 ? targets : await Self.quickestFirst(targets)
+    let ordered = targets.count == 1 ? targets : await Self.quickestFirst(targets)
+    return ordered.flatMap { [$0, fallback.second(of: $0)].compactMap(\.self) }
   }
 
   /// gRPC tries one address after the other, and would wait at each machine that is without power.

@@ -70,7 +70,8 @@ package final class NetworkTransport: RaftTransport, Service {
       bootstrap = bootstrap.childChannelOption(option.option, value: option.value)
     }
     let listen = configuration.listen
-    return try await bootstrap.withBoundSocket(TCPListener(host: listen.host, port: listen.port, for: .managers).descriptor).get()
+    let listener = try configuration.ports?.second ?? TCPListener(host: listen.host, port: listen.port, for: .managers)
+    return try await bootstrap.withBoundSocket(listener.descriptor).get()
   }
 
   package func attach(_ user: any RaftTransportUser) {
@@ -78,6 +79,7 @@ package final class NetworkTransport: RaftTransport, Service {
       self.core.value.user = user
       self.core.value.keepSendingStatus()
       self.listener.setOption(.autoRead, value: true).whenFailure { _ in }
+      self.core.value.configuration.ports?.serve(through: self.listener)
     }
   }
 

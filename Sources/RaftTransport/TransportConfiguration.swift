@@ -1,4 +1,5 @@
 package import ClusterModel
+package import Listeners
 import NIOCore
 package import NIOSSL
 package import Raft
@@ -9,6 +10,10 @@ package struct TransportConfiguration: Sendable {
   package var member: MemberID
   /// Port 0 takes any that is free; an empty host means every address of the machine.
   package var listen: HostPort
+  /// Takes the place of `listen` for the default address, which has a second port.
+  package var ports: YieldingListener?
+  /// A member that does not answer on the first of these ports is tried on the second.
+  package var defaultPorts = OwnPort.raft
   package var security: TransportSecurity
   package var limits = TransportLimits()
   /// Where others reach this member; told to each that it connects to. Nil: nothing is said.

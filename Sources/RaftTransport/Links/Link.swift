@@ -52,6 +52,12 @@ final class Link {
     wait()
   }
 
+  /// The member is at another port: an attempt at the old one may wait long for an application that says nothing.
+  func redial() {
+    if case .dialing(let connection) = state { connection.abandon() }
+    hurry()
+  }
+
   private func wait() {
     let delay = backoff.next(&core.random)
     if delay == .zero { return dial() }
@@ -71,7 +77,7 @@ final class Link {
       ended: { self.ended($0) })
     let connection = core.connection(to: peer, purpose, limit: limit, callbacks)
     state = .dialing(connection)
-    core.connect(connection, to: peer.address, limit: limit)
+    core.connect(connection, to: peer.dialAddress, limit: limit)
   }
 
   private func isUp() {
@@ -89,10 +95,12 @@ final class Link {
     core.dropped(core.outbox.close(peer.id, purpose), for: peer)
     switch ending {
     case .failed(let answered):
+      if !answered { peer.trySecondPort(of: core.configuration.defaultPorts, on: core.loop) }
       // A short attempt says nothing about a member that is far away.
       if answered || beganAfterContact && !(backoff.isHurried && peer.isSuspected) { core.electionHold.settle(peer.id) }
       if purpose == .control { peer.failed(answered: answered) }
       if case .waiting(nil) = state { wait() }
+    case .abandoned: break
     case .ended(let end):
       backoff.ended(at: core.now)
       peer.ended(end)

@@ -13,6 +13,7 @@ final class OutgoingConnection: ChannelInboundHandler {
   enum Ending {
     /// No handshake was completed. The member may have answered even so.
     case failed(answered: Bool)
+    case abandoned
     case ended(LossDetector.End)
   }
 
@@ -67,6 +68,9 @@ final class OutgoingConnection: ChannelInboundHandler {
 
   /// There is no connection, or it must not be any more.
   func fail() { finish(.failed(answered: false)) }
+
+  /// Gives up the attempt without counting it as a sign that the member is gone.
+  func abandon() { finish(.abandoned) }
 
   /// Ends it from this side.
   func close(_ end: LossDetector.End = .here) { finish(isUp ? .ended(end) : .failed(answered: false)) }

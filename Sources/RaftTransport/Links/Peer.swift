@@ -1,4 +1,5 @@
 import ClusterModel
+import Listeners
 import NIOCore
 import NIOSSL
 import Raft
@@ -7,6 +8,9 @@ import Raft
 final class Peer {
   let id: MemberID
   let address: HostPort
+  /// `address`, or its second port after an attempt has failed.
+  private(set) var dialAddress: HostPort
+  private var isTryingSecondPort = false
   /// Of an earlier group: it is told that it was given up, and nothing else.
   let isFormer: Bool
   let metrics: PeerMetrics
@@ -28,6 +32,7 @@ final class Peer {
   init(_ id: MemberID, _ address: HostPort, isFormer: Bool = false, _ core: TransportCore) {
     self.id = id
     self.address = address
+    dialAddress = address
     self.isFormer = isFormer
     metrics = PeerMetrics(id)
     lost = { core.user?.lost(id) }
@@ -69,6 +74,19 @@ final class Peer {
   /// An attempt to connect was in vain.
   func failed(answered: Bool) {
     if answered { loss.answered() } else { tell(loss.failed()) }
+  }
+
+  /// The member may have yielded its port. The links do not wait for the answer, because a firewall may drop what is
+  /// sent to the second port.
+  func trySecondPort(of ports: OwnPort, on loop: any EventLoop) {
+    guard address.port == ports.port, !isTryingSecondPort else { return }
+    isTryingSecondPort = true
+    let second = HostPort(host: address.host, port: Int(ports.secondPort))
+    second.acceptsConnections(on: loop).assumeIsolated().whenSuccess { accepts in
+      self.isTryingSecondPort = false
+      let before = exchange(&self.dialAddress, with: accepts ? second : self.address)
+      if self.dialAddress != before { for link in self.links { link.redial() } }
+    }
   }
 
   private func tell(_ isLost: Bool) {

@@ -71,7 +71,7 @@ extension TransportCore {
     let made = self.connection(to: peer, .snapshot, limit: limits.handshake, callbacks)
     connection = made
     peer.sending = made
-    connect(made, to: peer.address, limit: limits.handshake)
+    connect(made, to: peer.dialAddress, limit: limits.handshake)
     return promise.futureResult
   }
 

@@ -1,0 +1,57 @@
+/// A default port of Warren, which its node yields to a task that publishes it. Warren uses the second port meanwhile.
+package struct OwnPort: Hashable, Sendable, Codable {
+  package enum Use: UInt8, Sendable, CaseIterable, Codable {
+    case api = 1
+    case raft
+    case metrics
+    case mesh
+  }
+
+  // The second ports are below the ranges of assigned and of ephemeral ports.
+  package static let api = OwnPort(.api, port: 8080, secondPort: 24781)
+  package static let raft = OwnPort(.raft, port: 7946, secondPort: 24782)
+  package static let metrics = OwnPort(.metrics, port: 9090, secondPort: 24783)
+  package static let mesh = OwnPort(.mesh, port: Underlay.defaultPort, secondPort: 24784)
+
+  package var use: Use
+  package var port: UInt16
+  package var secondPort: UInt16
+  package var isYielded = false
+
+  package init(_ use: Use, port: UInt16, secondPort: UInt16) {
+    self.use = use
+    self.port = port
+    self.secondPort = secondPort
+  }
+
+  /// Each further daemon on a host takes the next mesh port, and has the next second port.
+  /// Nil for a port that the mesh does not choose by itself.
+  package init?(meshPort: UInt16) {
+    guard (Self.mesh.port..<Self.mesh.port + 100).contains(meshPort) else { return nil }
+    self.init(.mesh, port: meshPort, secondPort: Self.mesh.secondPort + (meshPort - Self.mesh.port))
+  }
+
+  package var transport: PublishedPort.TransportProtocol { use == .mesh ? .udp : .tcp }
+
+  /// Whether other nodes connect to it, and so have to reach the second port.
+  package var isClusterPort: Bool { use != .metrics }
+
+  /// For messages.
+  package var purpose: String {
+    switch use {
+    case .api: "the API"
+    case .raft: "Raft"
+    case .metrics: "metrics and health"
+    case .mesh: "the mesh"
+    }
+  }
+
+  package var firstListener: PublishedPort { listener(on: port) }
+  package var secondListener: PublishedPort { listener(on: secondPort) }
+
+  package func isWanted(by ports: [PublishedPort]) -> Bool { ports.contains(where: firstListener.conflicts) }
+
+  private func listener(on port: UInt16) -> PublishedPort {
+    PublishedPort(hostIP: isClusterPort ? "" : "127.0.0.1", hostPort: port, containerPort: 0, transport: transport)
+  }
+}

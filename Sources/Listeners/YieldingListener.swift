@@ -1,0 +1,104 @@
+package import ClusterModel
+import Glibc
+package import NIOCore
+import NIOPosix
+import Synchronization
+
+/// The first port of a server that listens on its second port. It hands its connections to that server, so it can be
+/// closed and opened again without ending any of them.
+package final class YieldingListener: Sendable {
+  private enum FirstPort {
+    case closed
+    /// Connections wait in the kernel's queue until the server runs.
+    case bound(TCPListener)
+    case serving(EventLoopFuture<any Channel>)
+  }
+
+  private struct State {
+    var first = FirstPort.closed
+    var server: (any Channel)?
+  }
+
+  package let port: OwnPort
+  /// For the server, which closes it.
+  package let second: TCPListener
+  private let host: String
+  private let purpose: TCPListener.Purpose
+  private let state = Mutex(State())
+
+  /// Listens on the second port only.
+  package init(_ port: OwnPort, host: String, for purpose: TCPListener.Purpose) throws(WarrenError) {
+    self.port = port
+    self.host = host
+    self.purpose = purpose
+    second = try TCPListener(host: host, port: Int(port.secondPort), for: purpose)
+  }
+
+  package var isOpen: Bool { if case .closed = state.withLock({ $0.first }) { false } else { true } }
+
+  /// `HOST:PORT` of the first port while that is open, else of the second.
+  package var name: String { isOpen ? "\(host.isEmpty ? "*" : host):\(port.port)" : second.name }
+
+  /// - Parameter server: the listening channel of `second`. The first port closes with it.
+  package func serve(through server: any Channel) {
+    // In a later turn of the loop, when the server's pipeline is complete.
+    server.eventLoop.execute {
+      self.state.withLock { state in
+        state.server = server
+        Self.accept(&state)
+      }
+      server.closeFuture.whenComplete { _ in _ = self.beginClosing() }
+    }
+  }
+
+  /// Listens on the first port, unless it does already.
+  /// - Throws: `failedPrecondition` when another program listens there.
+  package func open() throws {
+    try state.withLock { state in
+      guard case .closed = state.first else { return }
+      state.first = .bound(try TCPListener(host: host, port: Int(port.port), for: purpose))
+      Self.accept(&state)
+    }
+  }
+
+  /// Returns when the first port is free.
+  package func close() async { try? await beginClosing()?.get() }
+
+  private func beginClosing() -> EventLoopFuture<Void>? {
+    switch state.withLock({ exchange(&$0.first, with: .closed) }) {
+    case .closed: return nil
+    case .serving(let channel): return channel.flatMap { $0.close() }
+    case .bound(let listener):
+      Glibc.close(listener.descriptor)
+      return nil
+    }
+  }
+
+  private static func accept(_ state: inout State) {
+    guard case .bound(let listener) = state.first, let server = state.server else { return }
+    let bootstrap = ServerBootstrap(group: server.eventLoop).serverChannelInitializer { channel in
+      channel.eventLoop.makeCompletedFuture {
+        try channel.pipeline.syncOperations.addHandlers(AcceptBackoffHandler(), HandOver(to: server))
+      }
+    }
+    state.first = .serving(bootstrap.withBoundSocket(listener.descriptor))
+  }
+
+  /// Passes accepted connections to the server's pipeline, which sets them up like its own.
+  private final class HandOver: ChannelInboundHandler {
+    typealias InboundIn = any Channel
+
+    private let server: any Channel
+
+    init(to server: any Channel) { self.server = server }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      guard server.isActive else { return unwrapInboundIn(data).close(promise: nil) }
+      server.pipeline.syncOperations.fireChannelRead(data)
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+      server.pipeline.syncOperations.fireChannelReadComplete()
+    }
+  }
+}
