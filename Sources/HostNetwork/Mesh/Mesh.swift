@@ -43,7 +43,7 @@ package actor Mesh {
   package nonisolated var changes: AsyncStream<Void> { signal.stream }
   package private(set) var report: Report
 
-  private let settings: Settings
+  private var settings: Settings
   private let logger: Logger
   private let start = ContinuousClock.now
   private let events = AsyncStream.makeStream(of: Event.self, bufferingPolicy: .bufferingNewest(4096))
@@ -60,6 +60,10 @@ package actor Mesh {
   private var lookup: Task<Void, Never>?
   private var nextLookup = Duration.zero
   private var nextOpening = Duration.zero
+  private var echo: UDPEcho?
+  private var echoing: Task<Void, any Error>?
+  /// Ports that tasks have given back. They stay in `reservedPorts`.
+  private var returnedPorts: Set<UInt16> = []
 
   private var now: Duration { .now - start }
 
@@ -104,7 +108,7 @@ package actor Mesh {
       paths?.surroundings = MeshSurroundings(managerHosts: settings.managerHosts, remembered: savedEndpoints)
       announce(serving: announced.serving, inUse: announced.inUse)
     }
-    paths?.replan(plan)
+    perform(paths?.replan(plan) ?? [])
     isConfigured = false
     events.continuation.yield(.tick)
   }
@@ -146,6 +150,50 @@ package actor Mesh {
     }
   }
 
+  /// Moves to the second port if the first is yielded, else back. Sessions with peers stay.
+  /// - Throws: `failedPrecondition` when another program has the port.
+  package func move(_ own: OwnPort) throws {
+    let port = own.isYielded ? own.secondPort : own.port
+    echo = nil
+    if let device = link?.device, try device.read().port != port {
+      // A device that fails to bind has lost its old port too.
+      try HostPorts.check([own.isYielded ? own.secondListener : own.firstListener])
+      try device.setIdentity(privateKey: settings.privateKey, port: port)
+      let now = now
+      perform(paths?.greetPeers(now: now) ?? [])
+    }
+    settings.port = own.isYielded ? port : nil
+    if !own.isYielded { returnedPorts.insert(port) }
+    report.port = port
+    signal.continuation.yield()
+  }
+
+  /// Answers `reaches` of other nodes on this port, for as long as a survey takes.
+  /// - Returns: false when another program has the port.
+  package func answerProbes(on port: UInt16) -> Bool {
+    if report.port == port { return true }
+    echo = echo ?? (try? UDPEcho(port: port))
+    echoing?.cancel()
+    echoing = Task {
+      let end = now + .seconds(15)
+      while echo != nil, now < end {
+        echo?.answerPending()
+        try await Task.sleep(for: UDPEcho.pollInterval)
+      }
+      if !Task.isCancelled { echo = nil }
+    }
+    return echo != nil
+  }
+
+  /// False when this node would lose its way to the peer if that moved to this port.
+  package func reaches(_ peer: NodeID, on port: UInt16) async -> Bool {
+    let hosts = paths?.dialedHosts(of: peer) ?? []
+    if hosts.isEmpty { return true }
+    // A peer that has moved meanwhile answers no more, and has had its check.
+    return await UDPEcho.answers(at: hosts.map { HostPort(host: $0, port: Int(port)) })
+      || paths?.plan.peers[peer]?.port == port
+  }
+
   private func tick() async {
     guard paths != nil else { return }
     defer { scheduleTick() }
@@ -167,8 +215,12 @@ package actor Mesh {
   }
 
   private func open() async throws {
-    let opened = try await MeshLink.open(settings, reserved: reservedPorts)
+    let opened = try await MeshLink.open(settings, reserved: reservedPorts.subtracting(returnedPorts))
     guard paths != nil else { return try RoutingSocket().deleteLink(settings.device) }
+    // The mesh may have been moved meanwhile.
+    if let port = settings.port, try opened.device.read().port != port {
+      try opened.device.setIdentity(privateKey: settings.privateKey, port: port)
+    }
     (link, isConfigured) = (opened, false)
     paths?.deviceMTU = opened.mtu
     paths?.reset()

@@ -25,7 +25,9 @@ struct MeshLink {
     let present: [(any WireGuardDevice)?] = routing.index(of: settings.device) == nil ? [] : [userspace, try? KernelWireGuard(name: settings.device)]
     for case let device? in present {
       guard let port = try? device.read().port else { continue }
-      let wanted = settings.port ?? (port == 0 ? freePort(avoiding: reserved) : port)
+      // A daemon may have stopped before it moved the device back from a second port.
+      let isStale = port == 0 || (OwnPort.mesh.secondPort..<OwnPort.mesh.secondPort + 100).contains(port)
+      let wanted = settings.port ?? (isStale ? freePort(avoiding: reserved) : port)
       return try MeshLink(device, settings, port: wanted == port ? nil : wanted, wasAdopted: true)
     }
     try routing.deleteLink(settings.device)

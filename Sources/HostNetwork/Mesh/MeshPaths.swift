@@ -43,9 +43,36 @@ struct MeshPaths {
     peers.mapValues { PeerHealth(isSilent: $0.path.isSilent, serving: $0.wantedSince == nil ? nil : $0.status?.probe.serving) }
   }
 
-  mutating func replan(_ new: MeshPlan) {
+  /// - Returns: the moves that follow peers to their new ports.
+  @discardableResult
+  mutating func replan(_ new: MeshPlan) -> [Action] {
     let old = exchange(&plan, with: new)
     peers = new.peers.mapValues { peer in old.peers[peer.id]?.publicKey == peer.publicKey ? peers[peer.id] ?? Peer() : Peer() }
+    var actions: [Action] = []
+    for (id, peer) in new.peers.sorted(by: { $0.key < $1.key }) {
+      guard let before = old.peers[id]?.port, before != peer.port else { continue }
+      if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
+      // Any other port is a NAT's, or the peer's packets have moved the endpoint already.
+      guard let endpoint = peers[id]?.path.endpoint, endpoint.port == before else { continue }
+      actions.append(.move(id, HostPort(host: endpoint.host, port: Int(peer.port))))
+    }
+    return actions
+  }
+
+  /// After this node has changed its port. WireGuard follows a peer to where its packets come from.
+  mutating func greetPeers(now: Duration) -> [Action] {
+    peers.filter(\.value.path.isConnected).keys.sorted().flatMap { probe($0, now: now) }
+  }
+
+  /// Where this node relies on reaching the peer. Empty for a worker that is behind NAT, relayed or not in use: that
+  /// needs no open port.
+  func dialedHosts(of id: NodeID) -> [String] {
+    guard let peer = plan.peers[id], let path = peers[id]?.path, !plan.isRelayed(path.endpoint) else { return [] }
+    let isRelay = peer.relayLane != nil
+    guard path.isConnected, let host = path.endpoint?.host else {
+      return isRelay ? surroundings.endpoints(of: peer).map(\.host) : []
+    }
+    return isRelay || peer.hosts.contains(host) ? [host] : []
   }
 
   /// Forgets all paths, because the device is new.
