@@ -65,6 +65,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var kernel: String
   package var featureLevel = FeatureLevel.current
   package var underlay: Underlay?
+  /// The ports that it can yield to tasks.
+  package var ownPorts: [OwnPort] = []
   package var unknown = UnknownFields()
 
   package init(

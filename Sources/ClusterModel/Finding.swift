@@ -28,6 +28,8 @@ package struct Finding: Hashable, Sendable {
     case dataShared
     /// A node has data that no record named, and one does now.
     case dataFound
+    /// Warren gives one of its own ports to the service.
+    case portYielded = 30
   }
 
   package enum Severity: UInt8, Sendable {
@@ -53,6 +55,7 @@ package struct Finding: Hashable, Sendable {
   package var severity: Severity {
     switch kind {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
+    case .portYielded: .info
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning
     }

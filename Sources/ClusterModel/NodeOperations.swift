@@ -21,6 +21,9 @@ package protocol NodeOperations: VolumeOperations {
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
+  /// Tries the second ports of other nodes. A probe of the node's own mesh port makes it answer there for a while.
+  /// - Returns: those that it does not reach.
+  func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
   /// Of the machine, and of each running task.
   func usage() async throws -> [ResourceUsage]
 }

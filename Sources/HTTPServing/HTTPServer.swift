@@ -1,7 +1,7 @@
 package import HTTPTypes
 package import HummingbirdCore
 package import Logging
-import NIOCore
+package import NIOCore
 import NIOPosix
 import Synchronization
 
@@ -24,11 +24,12 @@ package struct HTTPServer: Sendable {
   }
 
   /// Serves until it is cancelled, which is no error. It closes the descriptor then.
-  package func run(on descriptor: CInt) async throws {
-    do { try await accept(on: descriptor) } catch is CancellationError {}
+  /// - Parameter listening: gets the listening channel.
+  package func run(on descriptor: CInt, listening: (any Channel) -> Void = { _ in }) async throws {
+    do { try await accept(on: descriptor, listening) } catch is CancellationError {}
   }
 
-  private func accept(on descriptor: CInt) async throws {
+  private func accept(on descriptor: CInt, _ listening: (any Channel) -> Void) async throws {
     let http = HTTP1Channel(
       responder: { request, writer, channel in try await answer(request, writer, on: channel) },
       configuration: .init(
@@ -37,6 +38,7 @@ package struct HTTPServer: Sendable {
     let listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
       .bind(descriptor) { http.setup(channel: $0, logger: logger) }
+    listening(listener.channel)
     let open = ConnectionCount()
     try await withThrowingDiscardingTaskGroup { group in
       try await listener.executeThenClose { connections in

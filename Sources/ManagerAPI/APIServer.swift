@@ -23,8 +23,11 @@ package struct APIServer: Service {
   package struct Network: Sendable {
     package let listener: TCPListener
     package let gate: ConnectionGate
+    /// Set when `listener` is the second port.
+    package let firstPort: YieldingListener?
 
-    package init(listener: TCPListener, gate: ConnectionGate) {
+    package init(listener: TCPListener, firstPort: YieldingListener? = nil, gate: ConnectionGate) {
+      self.firstPort = firstPort
       self.listener = listener
       self.gate = gate
     }
@@ -87,7 +90,8 @@ package struct APIServer: Service {
       let clock = ClockInterceptor(origin: origin, overview: overview, now: now)
       return GRPCServer(transport: transport, services: services, interceptors: [observer, clock, access] + interceptors)
     }
-    logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(network?.listener.name ?? "none")"])
+    let address = network?.firstPort?.name ?? network?.listener.name ?? "none"
+    logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
     let (stops, stop) = AsyncStream.makeStream(of: Void.self)
     // In tasks of their own: a server that stops drops the connection that it is just taking, and NIO ends the process over that (swift-nio
     // 3481). So first no more are taken, then the servers stop, and only what does not mind that is cancelled.
@@ -139,16 +143,18 @@ package struct APIServer: Service {
       try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
     }
     guard let network else { return [(local, .local)] }
-    let secured = Self.transport(network.listener.descriptor) { [gate = network.gate] channel in
+    let secured = Self.transport(network.listener.descriptor, firstPort: network.firstPort) { channel in
       if isStopping() { throw ManagerAPI.stopping }
       try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
-      try gate.secure(channel)
+      try network.gate.secure(channel)
     }
     return [(local, .local), (secured, .network(network.gate))]
   }
 
   /// - Parameter prepare: puts in front of HTTP/2 what belongs there.
-  private static func transport(_ descriptor: CInt, prepare: @escaping @Sendable (any Channel) throws -> Void) -> HTTP2ServerTransport.Posix {
+  private static func transport(
+    _ descriptor: CInt, firstPort: YieldingListener? = nil, prepare: @escaping @Sendable (any Channel) throws -> Void
+  ) -> HTTP2ServerTransport.Posix {
     HTTP2ServerTransport.Posix(
       listeningSocketDescriptor: Int(descriptor), transportSecurity: .plaintext,
       config: .defaults { config in
@@ -156,6 +162,9 @@ package struct APIServer: Service {
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = 1024
         config.connection.flushCoalescing = nil
+        config.channelDebuggingCallbacks.onBindTCPListener = { channel in
+          channel.eventLoop.makeCompletedFuture { firstPort?.serve(through: channel) }
+        }
         config.channelDebuggingCallbacks.onAcceptTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture { try prepare(channel) }
         }

@@ -127,10 +127,11 @@ package struct LeaderForwarding: ServerInterceptor {
 }
 
 extension StoreView {
-  /// Whether the handler of this request asks the nodes about data. It does for a service that this view lacks.
+  /// Whether the handler of this request asks the nodes. It does for a service that this view lacks.
   fileprivate func concernsData(_ message: some Sendable) -> Bool {
     func asks(_ specs: [Warren_V1_ServiceSpec]) -> Bool {
-      pathsToSurvey(for: specs.compactMap { try? ServiceSpec(wire: $0) }) != nil
+      let specs = specs.compactMap { try? ServiceSpec(wire: $0) }
+      return pathsToSurvey(for: specs) != nil || specs.contains(where: publishesOwnPort)
     }
     switch message {
     case let request as Warren_V1_CreateServiceRequest: return asks([request.spec])

@@ -11,6 +11,7 @@ extension ManagerAPI {
     let spec = try ServiceSpec(wire: request.spec)
     try spec.validate()
     let id = newServiceID()
+    let yields = try await checkYields(to: [spec])
     let survey = await survey(store.view.pathsToSurvey(for: [spec]))
     let (made, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
@@ -25,12 +26,13 @@ extension ManagerAPI {
     let view = store.view
     return .with {
       $0.service = Self.answer(view.service(made.id) ?? made, in: view)
-      $0.findings = findings.map(\.wire)
+      $0.findings = (findings + yields).map(\.wire)
     }
   }
 
   package func updateService(request: Warren_V1_UpdateServiceRequest, context: ServerContext) async throws -> Warren_V1_UpdateServiceResponse {
     let change = try ServiceUpdate(request)
+    let yields = try await checkYields(to: request.hasSpec ? [ServiceSpec(wire: request.spec)] : [])
     let known = try? store.view.findService(request.id)
     let survey = await survey(known.flatMap { change.pathsToSurvey(for: $0, in: store.view) })
     let (changed, previousReplicas, findings) = try await store.update { transaction in
@@ -51,7 +53,7 @@ extension ManagerAPI {
     let view = store.view
     return .with {
       $0.service = Self.answer(view.service(changed.id) ?? changed, in: view)
-      $0.findings = findings.map(\.wire)
+      $0.findings = (findings + yields).map(\.wire)
       if let previousReplicas { $0.previousReplicas = UInt32(clamping: previousReplicas) }
     }
   }

@@ -55,12 +55,13 @@ extension ManagerAPI {
   }
 
   private func preview(_ deploy: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
+    let yields = try await checkYields(to: deploy.specs)
     let survey = await survey(deploy.pathsToSurvey(in: try await currentView()))
     var transaction = StoreTransaction(base: store.view)
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
     let outcome = try deploy.apply(to: &transaction, context)
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
-    let findings = outcome.findings + placement.findings
+    let findings = outcome.findings + placement.findings + yields
     let view = transaction.view
     return .with {
       $0.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
@@ -92,7 +93,9 @@ extension ManagerAPI {
   ) async throws -> Committed {
     // A refusal comes from the transaction, which first looks whether the request is a repeated one.
     let view = try await currentView()
-    let survey = await survey((try? makeDeploy(view))?.pathsToSurvey(in: view))
+    let expected = try? makeDeploy(view)
+    let yields = try await checkYields(to: expected?.specs ?? [])
+    let survey = await survey(expected?.pathsToSurvey(in: view))
     return try await store.update { transaction in
       if let record = try transaction.outcome(of: method, requestID: requestID) {
         let parts = record.objectID.split(separator: ";")
@@ -105,7 +108,7 @@ extension ManagerAPI {
       // A deploy that changes nothing writes nothing.
       if transaction.view != transaction.base { try transaction.remember(method, requestID: requestID, object: ids) }
       let services = outcome.services.compactMap(transaction.view.service)
-      return Committed(services: services, findings: outcome.findings, operation: outcome.operation)
+      return Committed(services: services, findings: outcome.findings + yields, operation: outcome.operation)
     }
   }
 

@@ -42,6 +42,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let newServiceID: @Sendable () -> ServiceID
   /// Reaches the volumes of the local node and of `workers`, unless another is given.
   package let copier: VolumeCopier
+  /// Nil for a manager that has no network.
+  package var portProbing: PortProbing?
 
   package init(
     store: ClusterStore, log: any ReplicatedLog, overview: @escaping @Sendable () -> RaftOverview = { .alone },

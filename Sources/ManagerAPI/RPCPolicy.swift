@@ -7,7 +7,7 @@ struct RPCPolicy: Sendable {
     /// Needs worker sessions or the leader's view of its peers, so a follower forwards it. Other calls are served
     /// where they arrive: Raft carries their reads and writes to the leader.
     case forwardedToLeader
-    /// Forwarded only if it concerns data, about which the leader asks the nodes.
+    /// Forwarded only if it concerns data or a port of Warren, about which the leader asks the nodes.
     case forwardedForData
     /// Runs on its connection's event loop, because a thread hop would take as long as its work.
     case runsInline
@@ -89,6 +89,8 @@ struct RPCPolicy: Sendable {
     "DeleteNetwork": RPCPolicy(.admins),
     "ListNetworks": RPCPolicy(.admins),
     "ListPeers": RPCPolicy(.admins, .forwardedToLeader),
+    "CheckSecondPort": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
+    "ProbePorts": RPCPolicy(.adminsAndManagers),
     "ListUsage": RPCPolicy(.admins, .forwardedToLeader),
 
     "CreateVolume": RPCPolicy(.admins),

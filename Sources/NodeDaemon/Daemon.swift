@@ -3,6 +3,7 @@ package import ClusterSecurity
 import CoreMetrics
 import Glibc
 import HostNetwork
+import Listeners
 package import Logging
 import NIOCore
 import NIOPosix
@@ -37,20 +38,26 @@ package enum Daemon {
     let role = try await openRole(for: command, invocation, logger: logger)
     let configuration = role.configuration
     let doubts = Doubts()
-    let worker = configuration.runsContainers ? try await makeWorker(role, doubts, logger: logger) : nil
+    var metricsAddress = configuration.metricsAddress
+    var metrics: YieldingListener?
+    do { metrics = try configuration.listen(on: .metrics, for: .metrics, logger: logger) } catch {
+      logger.warning("observability.off", metadata: ["error": "\(error)"])
+      metricsAddress = nil
+    }
+    let worker = configuration.runsContainers ? try await makeWorker(role, doubts, metrics, logger: logger) : nil
     let parts = try role.parts(worker: worker, doubts: doubts)
 
     // Started in this order, stopped in the opposite one: the log outlives whatever writes to it.
     var services = parts.foundation
     if let worker { services.append(worker) }
-    if let address = configuration.metricsAddress {
+    if let address = metricsAddress {
       let disk = SelfCheck("disk") { try DiskRoom.check(configuration.dataDirectory) }
       var pages = ObservabilityPages(registry: registry, checks: parts.checks + [disk] + (worker?.healthChecks ?? []))
       if let worker { pages.usage = { await worker.operations.usage() } }
       services.append(
         ObservabilityServer(
-          host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, pages: pages,
-          logger: logger))
+          host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, ports: metrics,
+          pages: pages, logger: logger))
     }
     var watch: RoleWatch?
     if let renewal = parts.renewal, let identity = role.credentials.value?.identity {
@@ -111,7 +118,9 @@ package enum Daemon {
     }
   }
 
-  private static func makeWorker(_ role: any NodeRole, _ doubts: Doubts, logger: Logger) async throws -> WorkerNode {
+  private static func makeWorker(
+    _ role: any NodeRole, _ doubts: Doubts, _ metrics: YieldingListener?, logger: Logger
+  ) async throws -> WorkerNode {
     let journal = try await WorkerNode.journal(role.configuration, logger: logger)
     let network = NetworkSession(
       seeds: role.managerSeeds, journal: journal, logger: logger, refused: { doubts.raise() },
@@ -119,6 +128,7 @@ package enum Daemon {
     let keys = role.credentials.value.map { [$0.certificate.keyFingerprint] } ?? []
     let worker = try await WorkerNode(
       role.configuration, of: role.cluster, bridge: role.bridge, keys: keys, member: role.member, managers: role.managerSeeds,
+      listeners: role.yieldingListeners + [metrics].compactMap(\.self),
       journal: journal, session: role.session(over: network), remote: network, logger: logger)
     await network.serve(worker.operations)
     return worker

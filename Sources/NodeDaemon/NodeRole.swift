@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterTLS
+import Listeners
 import Observability
 import ServiceLifecycle
 import Worker
@@ -15,6 +16,8 @@ protocol NodeRole: Sendable {
   var member: UInt64 { get }
   /// `host:port` of managers to try besides those in the journal.
   var managerSeeds: [String] { get }
+  /// Its ports that tasks can have.
+  var yieldingListeners: [YieldingListener] { get }
 
   /// The session that this node's agent uses.
   func session(over network: NetworkSession) -> any ManagerSession

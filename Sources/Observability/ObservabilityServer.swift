@@ -2,7 +2,7 @@ import ClusterModel
 import HTTPServing
 import HTTPTypes
 import HummingbirdCore
-import Listeners
+package import Listeners
 package import Logging
 import NIOCore
 import ServiceLifecycle
@@ -16,6 +16,8 @@ package struct ObservabilityServer: Service {
   let port: Int
   /// False: when the address is taken, the node runs without this server.
   let isRequired: Bool
+  /// Set for the default address, which has a second port.
+  let ports: YieldingListener?
   let pages: ObservabilityPages
   let logger: Logger
   /// How long a connection may be idle, and an answer may take.
@@ -24,21 +26,23 @@ package struct ObservabilityServer: Service {
   let onListening: @Sendable (Int) -> Void
 
   package init(
-    host: String, port: Int, isRequired: Bool, pages: ObservabilityPages, logger: Logger,
-    patience: Duration = .seconds(10), onListening: @escaping @Sendable (Int) -> Void = { _ in }
+    host: String, port: Int, isRequired: Bool, ports: YieldingListener? = nil, pages: ObservabilityPages,
+    logger: Logger, patience: Duration = .seconds(10), onListening: @escaping @Sendable (Int) -> Void = { _ in }
   ) {
     self.patience = patience
     self.onListening = onListening
     self.host = host
     self.port = port
     self.isRequired = isRequired
+    self.ports = ports
     self.pages = pages
     self.logger = logger
   }
 
   package func run() async throws {
-    guard let listener = try listen() else { return try await gracefulShutdown() }
-    logger.info("observability.listening", metadata: ["address": "\(host):\(listener.port)"])
+    guard let listener = try ports?.second ?? listen() else { return try await gracefulShutdown() }
+    let address = ports?.name ?? "\(host):\(listener.port)"
+    logger.info("observability.listening", metadata: ["address": "\(address)"])
     onListening(listener.port)
     let server = HTTPServer(connectionLimit: Self.connectionLimit, timeout: patience, logger: logger) { request in
       let answer = await pages.answer(method: request.method, uri: request.uri.string)
@@ -46,7 +50,9 @@ package struct ObservabilityServer: Service {
       if answer.status == .methodNotAllowed { response.headers[.allow] = "GET, HEAD" }
       return response
     }
-    try await cancelWhenGracefulShutdown { try await server.run(on: listener.descriptor) }
+    try await cancelWhenGracefulShutdown {
+      try await server.run(on: listener.descriptor) { ports?.serve(through: $0) }
+    }
   }
 
   private func listen() throws -> TCPListener? {

@@ -69,7 +69,9 @@ import Testing
 
   /// Written out, so that nobody is let in by a change of the table alone.
   @Test func nodesMayDoThisAndNothingElse() {
-    let reports: Set = ["ShareImage", "RequestCertificate", "Session", "Operate", "UpdateNode", "RemoveNode"]
+    let reports: Set = [
+      "ShareImage", "CheckSecondPort", "RequestCertificate", "Session", "Operate", "UpdateNode", "RemoveNode",
+    ]
     let looksUp: Set = ["GetNode", "ListTasks", "GetTask", "WatchTasks"]
     func methods(_ role: NodeIdentity.Role, _ scope: AccessRule.Scope) -> Set<String> {
       Set(Self.rules.filter { $0.value.scope(for: role) == scope }.keys)
@@ -77,14 +79,15 @@ import Testing
     #expect(methods(.worker, .own) == reports.union(looksUp))
     #expect(methods(.worker, .everything) == ["GetClusterInfo"])
     #expect(methods(.manager, .own) == reports)
-    #expect(methods(.manager, .everything) == looksUp.union(["GetClusterInfo", "ListNodes", "GetService", "ListServices", "StreamEvents"]))
+    let ofManagers = ["GetClusterInfo", "ListNodes", "GetService", "ListServices", "StreamEvents", "ProbePorts"]
+    #expect(methods(.manager, .everything) == looksUp.union(ofManagers))
   }
 
   @Test func onlyTheseAreForwardedToTheLeader() {
     let needSessions: Set = [
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
-      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
+      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckSecondPort",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]

@@ -86,7 +86,7 @@ struct DeployTarget {
   private func avoidOwnPorts(_ spec: inout ServiceSpec) -> [String] {
     var warnings: [String] = []
     for (index, port) in spec.task.ports.enumerated() where port.isMesh {
-      guard let node = nodes.first(where: { $0.listens(on: port) }) else { continue }
+      guard let node = nodes.keeper(of: port) else { continue }
       spec.task.ports[index].isMesh = false
       warnings.append("port \(port.displayText) of \(spec.name) is taken by Warren itself on node \(node.id); it is opened on the task's node only")
     }

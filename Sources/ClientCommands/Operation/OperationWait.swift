@@ -151,7 +151,7 @@ extension [Finding] {
   init(wire: [Warren_V1_Finding]) throws { self = try wire.map(Finding.init(wire:)) }
 
   func printAboutData() {
-    for finding in self where finding.isAboutData { finding.printNote() }
+    for finding in self where finding.isAboutData || finding.kind == .portYielded { finding.printNote() }
   }
 }
 

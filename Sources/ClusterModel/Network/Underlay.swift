@@ -36,11 +36,3 @@ extension ClusterNode {
     return underlay.firewallProblem.isEmpty ? nil : underlay.firewallProblem
   }
 }
-
-extension ClusterNode {
-  /// Whether Warren itself holds the port on a node that runs tasks.
-  package func listens(on port: PublishedPort) -> Bool {
-    guard port.transport == .tcp else { return description.underlay?.port == port.hostPort }
-    return roles.count == 2 && [apiAddress, raftAddress].contains { HostPort($0)?.port == Int(port.hostPort) }
-  }
-}

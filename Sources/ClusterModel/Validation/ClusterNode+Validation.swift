@@ -8,6 +8,9 @@ extension ClusterNode {
     try Self.validate(id: id)
     try LabelRules.validate(labels, of: "node")
     try description.underlay?.validate(of: id)
+    if Set(description.ownPorts.map(\.use)).count != description.ownPorts.count {
+      throw .invalid("the ports of node \(id) are not valid", "a use is listed twice", "list each use once")
+    }
     if roles.isEmpty { throw .invalid("node \(id) has no role", "it is neither manager nor worker", "start it as one of them") }
     let size = description.approximateBytes + apiAddress.utf8.count + raftAddress.utf8.count
     if size > Self.longestDescription {

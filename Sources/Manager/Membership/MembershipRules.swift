@@ -7,7 +7,7 @@ import Raft
 /// Whether a node may be removed or change its role now. Pure: asked inside of the transaction that does it.
 package struct MembershipRules {
   /// Of the API and of Raft, for a node that was told no others.
-  private static let ports: Set<UInt16> = [8080, 7946]
+  private static let ports: Set<UInt16> = [OwnPort.api.port, OwnPort.raft.port]
 
   let view: StoreView
   /// The leader's: only it knows who is there.

@@ -87,6 +87,6 @@ extension StoreView {
     {
       return "service \(other.spec.name)"
     }
-    return nodes.first { $0.listens(on: port) }.map { "Warren itself on node \($0.id)" }
+    return nodes.keeper(of: port).map { "Warren itself on node \($0.id)" }
   }
 }

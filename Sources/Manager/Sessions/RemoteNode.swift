@@ -78,6 +78,14 @@ struct RemoteNode: NodeOperations {
     return peers
   }
 
+  func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe] {
+    let outputs = try await workers.begin(.probePorts(probes.wire), on: node)
+    while let output = try await outputs.next() {
+      if case .unreached(let answer) = output { return try [PortProbe](wire: answer) }
+    }
+    throw ConnectedWorkers.lost(node)
+  }
+
   func usage() async throws -> [ResourceUsage] {
     let outputs = try await workers.begin(.listUsage(.init()), on: node)
     while let output = try await outputs.next() {

@@ -65,6 +65,8 @@ package struct Deploy: Sendable {
   /// A client of 0.2.0 has resolved its relative paths itself.
   var isFromOldClient = false
 
+  package var specs: [ServiceSpec] { services.map(\.spec) }
+
   /// The paths that the nodes have to be asked about first; nil when they need not be asked.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
     view.pathsToSurvey(for: services.map(\.spec))?.union(resources.volumes.compactMap(\.hostPath))

@@ -17,6 +17,7 @@ extension DaemonConfiguration {
       resources: Resources(nanoCPUs: nanoCPUs ?? Self.machineCPUs, memoryBytes: memoryBytes ?? Self.machineMemory), runtimeVersion: runtimeVersion,
       warrenVersion: WarrenVersion.current, kernel: Self.text(&system.release))
     description.underlay = stored?.description.underlay
+    if runsContainers { description.ownPorts = stored?.description.ownPorts ?? [] }
     let roles: Set<ClusterNode.Role> = !isManager ? [.worker] : runsContainers ? [.manager, .worker] : [.manager]
     var node = stored ?? ClusterNode(id: nodeID, roles: roles, description: description)
     (node.roles, node.description, node.state, node.message) = (roles, description, .ready, "")

@@ -16,6 +16,8 @@ struct DaemonConfiguration: Sendable {
   /// What is listened on; an empty host means every address of the machine.
   let raftListener: HostPort
   let apiListener: HostPort
+  /// Those whose address no flag has set. Only they are yielded to tasks.
+  let defaultPorts: [OwnPort]
   let socket: String
   let labels: [String: String]
   /// Nil: the machine's.
@@ -53,6 +55,10 @@ struct DaemonConfiguration: Sendable {
     let api = try HostPort(parsing: settings.apiAddress ?? "\(hostname):8080", option: "--api-addr")
     apiAddress = HostPort(host: try Self.advertised(settings, api, hostname), port: api.port)
     apiListener = api.listened
+    defaultPorts = [
+      settings.apiAddress == nil ? OwnPort.api : nil, settings.bindAddress == nil ? .raft : nil,
+      settings.metricsAddress == nil ? .metrics : nil, settings.meshPort == nil ? .mesh : nil,
+    ].compactMap(\.self)
     raftProfile = settings.raftProfile ?? "lan"
     raftTiming = raftProfile == "wan" ? .wan : .lan
     nodeDownAfter = .seconds(settings.nodeDownSeconds ?? 10)

@@ -15,16 +15,20 @@ package enum Doctor {
     var settings = said.completed(by: stored ?? DaemonSettings())
     if stored == nil { settings.chooseSubnet() }
     let daemon = try DaemonConfiguration(nodeID: "doctor", dataDirectory: dataDir, settings: settings, hostname: DaemonConfiguration.hostname())
-    let ports = daemon.metricsAddress.map { address in
+    let ports = daemon.metricsAddress.map { configured in
+      let address = daemon.current(configured, of: .metrics)
       let host = IPAddressText.isValid(address.host) ? address.host : ""
       return (port: PublishedPort(hostIP: host, hostPort: UInt16(address.port), containerPort: 0), use: "metrics and health")
     }
     let own = daemon.containerdAddress == nil ? ContainerdDaemon.ownSocket(in: "\(dataDir)/containerd") : nil
-    var clusterPorts = [daemon.apiListener.port, daemon.raftListener.port]
+    var clusterPorts = [daemon.current(daemon.apiListener, of: .api), daemon.current(daemon.raftListener, of: .raft)]
+      .map(\.port)
     if case .worker? = try? DataDirectory(dataDir).occupant() { clusterPorts = [] }
+    let secondPorts = ((clusterPorts.isEmpty ? [] : [OwnPort.api, .raft]) + [.mesh]).filter(daemon.canYield)
     return DoctorProbe(
       dataDirectory: dataDir, containerdSocket: daemon.containerdAddress ?? own ?? "/run/containerd/containerd.sock",
       hasOwnContainerd: own != nil, network: try daemon.network(), ports: ports.map { [$0] } ?? [],
-      clusterPorts: clusterPorts, meshPort: daemon.meshPort ?? Underlay.defaultPort)
+      clusterPorts: clusterPorts, meshPort: daemon.meshPort ?? Underlay.defaultPort, secondPorts: secondPorts,
+      yieldedPorts: daemon.defaultPorts.filter(daemon.hasYielded))
   }
 }

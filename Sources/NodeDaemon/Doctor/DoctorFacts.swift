@@ -90,4 +90,7 @@ struct DoctorFacts: Sendable, Equatable {
   var network: NetworkReport?
   /// The routes of this machine that are not Warren's.
   var routes: [IPv4Subnet] = []
+  var yieldedPorts: [OwnPort] = []
+  /// The chain that closes a second port.
+  var secondPortFilters: [OwnPort: InputFilter] = [:]
 }

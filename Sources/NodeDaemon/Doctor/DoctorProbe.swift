@@ -16,6 +16,9 @@ struct DoctorProbe: Sendable {
   /// Where other nodes connect to this one; none for a worker.
   var clusterPorts: [Int] = []
   var meshPort = Underlay.defaultPort
+  /// Those that other nodes have to reach before the first port is yielded.
+  var secondPorts: [OwnPort] = []
+  var yieldedPorts: [OwnPort] = []
 
   func facts() async -> DoctorFacts {
     let isRoot = geteuid() == 0
@@ -43,7 +46,16 @@ struct DoctorProbe: Sendable {
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
       ports: ports.map { DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port)) }, disk: disk(),
       clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [], kernelWireGuard: await wireGuard,
-      network: report, routes: HostRoutes.occupied(beside: network))
+      network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
+      secondPortFilters: isRoot ? await secondPortFilters() : [:])
+  }
+
+  private func secondPortFilters() async -> [OwnPort: InputFilter] {
+    var filters: [OwnPort: InputFilter] = [:]
+    for port in secondPorts {
+      filters[port] = await InputFilter.find(closing: [Int(port.secondPort)], transport: "\(port.transport)")?.first
+    }
+    return filters
   }
 
   private static let podmanSubnet = IPv4Subnet(address: IPv4Address(bytes: [10, 88, 0, 0]), prefixLength: 16)

@@ -74,6 +74,15 @@ extension DoctorRules {
     return .ok("mesh", "UDP port \(port)" + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
+  /// Never a warning: most clusters need none of them, and the other checks cover a second port that is in use.
+  static func secondPorts(_ facts: DoctorFacts) -> DoctorCheck {
+    let yields = facts.yieldedPorts.map { "\($0.port) is yielded to a task, \($0.secondPort) serves \($0.purpose)" }
+    let hints = facts.secondPortFilters.sorted { $0.key.secondPort < $1.key.secondPort }.map { port, filter in
+      "to publish \(port.port) in a cluster: " + opening(filter, "\(port.transport)")
+    }
+    return .ok("second ports", ((yields.isEmpty ? ["no port is yielded"] : yields) + hints).joined(separator: "; "))
+  }
+
   private static func closed(_ filter: InputFilter, _ transport: String) -> String {
     let firewall = filter.isUFW ? "ufw" : "chain \(filter.chain) of table \(filter.table)"
     return "\(firewall) closes \(transport.uppercased()) \(filter.closedPorts.map(String.init).joined(separator: " and ")) to other nodes"

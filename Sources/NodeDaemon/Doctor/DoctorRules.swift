@@ -6,7 +6,8 @@ enum DoctorRules {
       namespaces(facts), trial("bridge and veth", facts.links, fix: "load them with 'modprobe bridge veth', or use a kernel that has them"),
       trial("nftables", facts.packetRules, fix: "install nftables, and use a kernel with nf_tables, NAT and numgen"), seccomp(facts), cgroups(facts),
       containerd(facts), runtime(facts), tools(facts), forwarding(facts), firewall(facts),
-      clusterPorts(facts), subnet(facts), clusterRange(facts), wireGuard(facts), mesh(facts), names(facts),
+      clusterPorts(facts), secondPorts(facts), subnet(facts), clusterRange(facts), wireGuard(facts), mesh(facts),
+      names(facts),
     ] + facts.ports.map(port) + [disk(facts), clock(facts)]
   }
 

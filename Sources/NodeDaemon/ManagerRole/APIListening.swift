@@ -18,15 +18,17 @@ struct APIListening {
   /// - Throws: when something else listens there.
   init(
     _ configuration: DaemonConfiguration, api: ManagerAPI, store: ClusterStore, credentials: CurrentCredentials, transport: NetworkTransport?,
-    services: [any RegistrableRPCService] = [], interceptors: [any ServerInterceptor] = [], logger: Logger
+    ports: YieldingListener?, services: [any RegistrableRPCService] = [], interceptors: [any ServerInterceptor] = [],
+    logger: Logger
   ) throws {
     let trust = StoredTrust(store)
     var network: APIServer.Network?
     // Without a certificate nobody can be let in; the log says already why there is none.
     if credentials.value != nil {
-      let listener = try TCPListener(host: configuration.apiListener.host, port: configuration.apiListener.port)
+      let address = configuration.apiListener
+      let listener = try ports?.second ?? TCPListener(host: address.host, port: address.port)
       network = APIServer.Network(
-        listener: listener,
+        listener: listener, firstPort: ports,
         gate: ConnectionGate(credentials: credentials, now: { .now }, logger: logger, standing: { trust.standing }) { trust.verifier })
     }
     standing = network.map { StandingWatch(store: store, gate: $0.gate, transport: transport) }

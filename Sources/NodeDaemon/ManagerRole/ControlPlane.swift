@@ -3,6 +3,7 @@ import ClusterSecurity
 import ClusterStore
 import Consensus
 import Crypto
+import Listeners
 import Logging
 import Manager
 import Raft
@@ -23,7 +24,9 @@ struct ControlPlane: Sendable {
   private let announcement: NodeAnnouncement
 
   /// Brings the store to where the log is, or begins to; makes a cluster of it when it is none yet.
-  static func start(_ membership: NodeMembership, range: ClusterRange?, logger: Logger) async throws -> ControlPlane {
+  static func start(
+    _ membership: NodeMembership, range: ClusterRange?, ports: YieldingListener?, logger: Logger
+  ) async throws -> ControlPlane {
     let configuration = membership.configuration
     let storage = membership.storage
     let store = ClusterStore(now: { .now })
@@ -42,7 +45,7 @@ struct ControlPlane: Sendable {
     }
     let supersession = Supersession(configuration.dataDirectory, logger: logger)
     let connect = { (credentials: NodeCredentials) in
-      try await makeTransport(membership, credentials, book: book, store: store, supersession, logger: logger)
+      try await makeTransport(membership, credentials, ports, book: book, store: store, supersession, logger: logger)
     }
     var transport: NetworkTransport?
     if let credentials { transport = try await connect(credentials) }
@@ -88,7 +91,8 @@ struct ControlPlane: Sendable {
   }
 
   private static func makeTransport(
-    _ membership: NodeMembership, _ credentials: NodeCredentials, book: PeerBook, store: ClusterStore, _ supersession: Supersession, logger: Logger
+    _ membership: NodeMembership, _ credentials: NodeCredentials, _ ports: YieldingListener?, book: PeerBook,
+    store: ClusterStore, _ supersession: Supersession, logger: Logger
   ) async throws -> NetworkTransport {
     let configuration = membership.configuration
     let identity = membership.storage.identity
@@ -97,6 +101,7 @@ struct ControlPlane: Sendable {
       cluster: identity.clusterID, member: MemberID(rawValue: identity.memberID),
       listen: HostPort(host: configuration.raftListener.host, port: configuration.raftListener.port), security: .mutualTLS(certificates))
     options.advertised = HostPort(host: configuration.raftAddress.host, port: configuration.raftAddress.port)
+    options.ports = ports
     options.now = { .now }
     // Time for two retransmissions of a lost first packet.
     options.electionHold = .seconds(3)

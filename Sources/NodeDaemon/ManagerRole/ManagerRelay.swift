@@ -12,11 +12,21 @@ struct ManagerRelay: Service {
   let configuration: DaemonConfiguration
   let store: ClusterStore
   let logger: Logger
+  let mesh: Mesh
+  private let rules: RelayRules
+
+  /// Nil without root, or without a key.
+  init?(configuration: DaemonConfiguration, store: ClusterStore, logger: Logger) {
+    guard geteuid() == 0, let key = try? MeshKey(dataDirectory: configuration.dataDirectory) else { return nil }
+    let settings = configuration.meshSettings(key)
+    self.configuration = configuration
+    self.store = store
+    self.logger = logger
+    mesh = Mesh(settings, logger: logger)
+    rules = RelayRules(device: settings.device)
+  }
 
   func run() async throws {
-    guard geteuid() == 0, let key = try? MeshKey(dataDirectory: configuration.dataDirectory) else { return try await gracefulShutdown() }
-    let settings = configuration.meshSettings(key)
-    let (mesh, rules) = (Mesh(settings, logger: logger), RelayRules(device: settings.device))
     let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     await cancelWhenGracefulShutdown {
       await withDiscardingTaskGroup { group in
@@ -26,7 +36,7 @@ struct ManagerRelay: Service {
         // A firewall may have been reloaded.
         group.addTask { while (try? await Task.sleep(for: .seconds(30))) != nil { wake.yield() } }
         var isRelaying = false
-        for await _ in wakeUps { isRelaying = await reconcile(mesh, rules, wasRelaying: isRelaying) }
+        for await _ in wakeUps { isRelaying = await reconcile(wasRelaying: isRelaying) }
       }
     }
   }
@@ -43,7 +53,7 @@ struct ManagerRelay: Service {
   }
 
   /// - Returns: whether it relays now.
-  private func reconcile(_ mesh: Mesh, _ rules: RelayRules, wasRelaying: Bool) async -> Bool {
+  private func reconcile(wasRelaying: Bool) async -> Bool {
     let view = store.view
     let workers = view.nodes.filter { $0.roles.contains(.worker) }.compactMap(MeshPeer.init)
     // One worker has nobody to be relayed to.

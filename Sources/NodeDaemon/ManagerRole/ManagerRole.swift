@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import ClusterTLS
 import DockerAPI
+import Listeners
 import Logging
 import Manager
 import ManagerAPI
@@ -24,6 +25,8 @@ struct ManagerRole: NodeRole {
   let credentials: CurrentCredentials
   private let membership: NodeMembership
   private let control: ControlPlane
+  private let apiPorts: YieldingListener?
+  private let raftPorts: YieldingListener?
   private let purpose: Purpose
   private let console: Console
   private let logger: Logger
@@ -33,6 +36,7 @@ struct ManagerRole: NodeRole {
   var bridge: BridgeClaim? { membership.bridge }
   var member: UInt64 { membership.storage.identity.memberID }
   var managerSeeds: [String] { [] }
+  var yieldingListeners: [YieldingListener] { [apiPorts, raftPorts].compactMap(\.self) }
 
   init(_ invocation: DaemonInvocation, as purpose: Purpose, logger: Logger) async throws {
     self.purpose = purpose
@@ -45,8 +49,11 @@ struct ManagerRole: NodeRole {
     logger.info(
       "\(membership.event)",
       metadata: ["cluster": "\(identity.clusterID)", "node": "\(identity.nodeID)", "version": "\(WarrenVersion.current)"])
-    control = try await ControlPlane.start(membership, range: invocation.clusterRange, logger: logger)
+    raftPorts = try membership.configuration.listen(on: .raft, for: .managers, logger: logger)
+    control = try await ControlPlane.start(membership, range: invocation.clusterRange, ports: raftPorts, logger: logger)
     credentials = CurrentCredentials(control.credentials)
+    apiPorts =
+      control.credentials == nil ? nil : try membership.configuration.listen(on: .api, for: .api, logger: logger)
   }
 
   func session(over network: NetworkSession) -> any ManagerSession {
@@ -58,7 +65,9 @@ struct ManagerRole: NodeRole {
   func parts(worker: WorkerNode?, doubts: Doubts) throws -> RoleParts {
     let (store, log, book) = (control.store, control.log, control.book)
     let managers = ManagerListFeed(store: store)
-    let listening = try listen(managers, localNode: worker?.operations)
+    let relay = worker == nil ? ManagerRelay(configuration: configuration, store: store, logger: logger) : nil
+    let prober = PortProber(node: configuration.nodeID, mesh: relay?.mesh)
+    let listening = try listen(managers, localNode: worker?.operations, prober: prober)
 
     var parts = RoleParts(connect: { try await WarrenClient.connected(to: configuration.socket, $0) })
     parts.foundation = control.services + [managers, ClockGuard(log: log, now: { .now }, logger: logger)]
@@ -75,7 +84,7 @@ struct ManagerRole: NodeRole {
       parts.serving.append(
         RaftCertificates(credentials: credentials, transport: transport, book: book, store: store, logger: logger))
     }
-    if worker == nil { parts.serving.append(ManagerRelay(configuration: configuration, store: store, logger: logger)) }
+    if let relay { parts.serving.append(relay) }
     parts.serving += [
       listening.server,
       AdminDockerAPI(
@@ -93,7 +102,9 @@ struct ManagerRole: NodeRole {
     return parts
   }
 
-  private func listen(_ managers: ManagerListFeed, localNode: (any NodeOperations)?) throws -> APIListening {
+  private func listen(
+    _ managers: ManagerListFeed, localNode: (any NodeOperations)?, prober: PortProber
+  ) throws -> APIListening {
     let (store, log) = (control.store, control.log)
     let workers = ConnectedWorkers()
     let sessions = WorkerSessionService(
@@ -101,7 +112,7 @@ struct ManagerRole: NodeRole {
       timing: SessionTiming(downAfter: configuration.nodeDownAfter),
       isCallerManager: { AuthorizedCall.current?.caller.identity.map { $0.role == .manager } },
       identify: { _ in try AuthorizedCall.callingNode() })
-    let api = ManagerAPI(
+    var api = ManagerAPI(
       store: store, log: log, overview: { log.overview }, rollCall: { await log.rollCall() },
       identity: .init(
         node: configuration.nodeID, raftAddress: configuration.raftAddress.description, version: WarrenVersion.current),
@@ -109,12 +120,13 @@ struct ManagerRole: NodeRole {
       nodes: NodeAdmission(store: store, now: { .now }, sealingKeys: membership.sealingKeys),
       common: CommonSettings(nodeDown: configuration.nodeDownAfter, raftProfile: configuration.raftProfile),
       activity: control.duties.activity)
+    api.portProbing = .init(tls: ManagerTLS(credentials, now: { .now })) { await prober.unreached(of: $0) }
     control.duties.attach(to: api.copier)
     let forwarding = LeaderForwarding(
       store: store, log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
     return try APIListening(
-      configuration, api: api, store: store, credentials: credentials, transport: control.transport, services: [sessions],
-      interceptors: [ReadConsistency(), forwarding], logger: logger)
+      configuration, api: api, store: store, credentials: credentials, transport: control.transport, ports: apiPorts,
+      services: [sessions], interceptors: [ReadConsistency(), forwarding], logger: logger)
   }
 
   private var readyMessage: String {

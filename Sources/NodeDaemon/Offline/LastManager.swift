@@ -1,7 +1,5 @@
 import ClusterModel
 import Manager
-import NIOCore
-import NIOPosix
 import RaftStorage
 
 /// The one manager that is left of several, or the best of those: it goes on alone, with what its log holds.
@@ -68,7 +66,7 @@ struct LastManager {
   /// Who can be reached may still have a quorum with this one, or with others.
   static func refuseReachable(_ others: [ClusterNode]) async throws {
     let reachable = await withTaskGroup(of: ClusterNode?.self) { group in
-      for other in others { group.addTask { await answers(other.raftAddress) ? other : nil } }
+      for other in others { group.addTask { await answers(other) ? other : nil } }
       var found: [ClusterNode] = []
       for await node in group { if let node { found.append(node) } }
       return found.sorted { $0.id < $1.id }
@@ -81,11 +79,13 @@ struct LastManager {
         + "to go, stop warren there first, for ever")
   }
 
-  private static func answers(_ address: String) async -> Bool {
-    guard let place = HostPort(address) else { return false }
-    let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(2))
-    guard let channel = try? await bootstrap.connect(host: place.host, port: place.port).get() else { return false }
-    try? await channel.close().get()
-    return true
+  private static func answers(_ node: ClusterNode) async -> Bool {
+    guard let place = HostPort(node.raftAddress) else { return false }
+    if let own = node.description.ownPorts.first(where: { $0.use == .raft }) {
+      if await HostPort(host: place.host, port: Int(own.secondPort)).acceptsConnections() { return true }
+      // What answers on the first port is an application.
+      if own.isYielded { return false }
+    }
+    return await place.acceptsConnections()
   }
 }

@@ -3,6 +3,7 @@ import ClusterSecurity
 import Containerd
 import DockerAPI
 import HostNetwork
+import Listeners
 import Logging
 import OCI
 import Observability
@@ -21,6 +22,8 @@ struct WorkerNode: Service {
   let client: ContainerdClient
   private let containerd: ContainerdDaemon
   private let containers: Containers
+  private let routing: ClusterRouting
+  private let ownPorts: OwnPortReconciler
   /// Held as long as this node runs.
   private let bridge: BridgeClaim?
 
@@ -31,7 +34,7 @@ struct WorkerNode: Service {
   /// - Throws: when no containerd is found and none can be started.
   init(
     _ configuration: DaemonConfiguration, of cluster: ClusterID, bridge: BridgeClaim?, keys: [String], member: UInt64 = 0,
-    managers: [String] = [], environment: Environment = .process,
+    managers: [String] = [], listeners: [YieldingListener] = [], environment: Environment = .process,
     journal: Worker.Journal, session: any ManagerSession, remote: NetworkSession, logger: Logger
   ) async throws {
     self.journal = journal
@@ -56,9 +59,17 @@ struct WorkerNode: Service {
     let key = try MeshKey(dataDirectory: data)
     let resolver = ResolverSupervisor(
       program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers, logger: logger)
-    let routing = ClusterRouting(
-      node: nodeID, publicKey: key.publicKey, network: network,
-      mesh: Mesh(configuration.meshSettings(key, managers: managers), logger: logger), resolver: resolver, logger: logger)
+    let mesh = Mesh(configuration.meshSettings(key, managers: managers), logger: logger)
+    routing = ClusterRouting(
+      node: nodeID, publicKey: key.publicKey, network: network, mesh: mesh, resolver: resolver, logger: logger)
+    // A port that another program had first is not Warren's to yield, or to take back.
+    var holders: [any PortHolder] = listeners.filter { $0.isOpen || configuration.hasYielded($0.port) }
+    if configuration.canYield(.mesh) { holders.append(mesh) }
+    ownPorts = try await OwnPortReconciler(holders: holders, record: YieldRecord(dataDirectory: data), logger: logger) {
+      [socket = configuration.socket] port in
+      guard member != 0 else { return try await remote.requireSecondPort(port, of: nodeID) }
+      try await WarrenClient.connected(to: socket) { try await $0.stub.requireSecondPort(port, of: nodeID) }
+    }
     var node = try configuration.node()
     var place = ContainerdRuntime.Configuration(cluster: cluster, node: nodeID, dataDirectory: data)
     place.machine = node.description
@@ -80,7 +91,7 @@ struct WorkerNode: Service {
       checkBinds: { [containers] in try await containers.checkMounts($0) })
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), volumes: volumes, catalog: catalog,
+      images: ImageReconciler(runtime: runtime), volumes: volumes, catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger))
     node.keys = keys
@@ -88,7 +99,9 @@ struct WorkerNode: Service {
     agent = Agent(
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
-    operations = WorkerOperations(agent: agent, runtime: runtime, volumes: volumes, cluster: routing, now: { .now })
+    operations = WorkerOperations(
+      agent: agent, runtime: runtime, volumes: volumes, cluster: routing,
+      prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), now: { .now })
   }
 
   /// What the worker remembers, opened before the node is made: its session looks into it, too.
@@ -112,6 +125,13 @@ struct WorkerNode: Service {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { await client.run() }
       group.addTask { try await agent.run() }
+      group.addTask {
+        for await _ in ownPorts.changes {
+          await routing.retryMeshPorts()
+          // Peers learn a new mesh port through the managers.
+          await agent.reportEngine()
+        }
+      }
       defer { group.cancelAll() }
       try await group.next()
     }

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import ClusterTLS
 import Crypto
+import Listeners
 import Logging
 import ProgramSupport
 import WarrenAPI
@@ -19,6 +20,7 @@ struct WorkerRole: NodeRole {
   var bridge: BridgeClaim? { membership.bridge }
   var member: UInt64 { 0 }
   var managerSeeds: [String] { membership.managers }
+  var yieldingListeners: [YieldingListener] { [] }
 
   /// Neither `managers` nor `token` is needed to resume.
   init(_ invocation: DaemonInvocation, managers: [String] = [], token: JoinSecret? = nil, logger: Logger) async throws {

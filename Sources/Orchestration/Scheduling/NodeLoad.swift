@@ -14,6 +14,8 @@ struct NodeLoad {
   let node: ClusterNode
   private(set) var reserved = Resources()
   private(set) var ports: [HeldPort] = []
+  /// Those of the API and of Raft, if a task can have them.
+  private var managerPorts: [OwnPort] = []
   /// Tasks that are meant to run, by service.
   private(set) var tasksByService: [ServiceID: Int] = [:]
   /// Those that still stop: what comes instead of them gets their place.
@@ -23,14 +25,20 @@ struct NodeLoad {
   private var failures: [ServiceID: Int] = [:]
   private static let mostFailures = 5
 
-  init(node: ClusterNode) {
+  /// - Parameter isMixed: the cluster has a node that knows no second ports.
+  init(node: ClusterNode, isMixed: Bool = false) {
     self.node = node
+    ports = node.description.ownPorts.map { HeldPort(port: $0.secondListener, holder: "warren itself") }
     guard node.roles.contains(.manager) else { return }
     for address in [node.apiAddress, node.raftAddress] {
       guard let own = HostPort(address) else { continue }
       // An IP address is listened on, with a name all of the machine's are.
       let port = PublishedPort(hostIP: IPAddressText.isValid(own.host) ? own.host : "", hostPort: UInt16(clamping: own.port), containerPort: 0)
-      ports.append(HeldPort(port: port, holder: "warren itself"))
+      if let yieldable = node.yieldablePorts(isMixed: isMixed).first(where: { $0.isWanted(by: [port]) }) {
+        managerPorts.append(yieldable)
+      } else {
+        ports.append(HeldPort(port: port, holder: "warren itself"))
+      }
     }
   }
 
@@ -56,6 +64,11 @@ struct NodeLoad {
     }
   }
 
+  /// Whether the manager here has to yield a port only if the task is placed here.
+  func yieldsManagerPort(to task: ClusterTask) -> Bool {
+    managerPorts.contains { $0.isWanted(by: task.spec.ports.filter { !$0.isMesh }) }
+  }
+
   mutating func addFailure(of service: ServiceID) { failures[service, default: 0] += 1 }
 
   /// So much failed here lately that it may be the node: it is the last choice for tasks of this service. Another service counts once, however
@@ -68,7 +81,7 @@ struct NodeLoad {
 
 /// The load of every node.
 struct ClusterLoad {
-  typealias Preference = (failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
+  typealias Preference = (yielding: Int, failing: Int, ofGroup: Int, ofService: Int, ofAll: Int, leaving: Int)
 
   /// What happened longer ago counts no more: a node on which many tasks failed is the last choice; one whose platform an image has no
   /// variant for is not tried, until somebody may have built one.
@@ -101,7 +114,9 @@ struct ClusterLoad {
   init(nodes: some Sequence<ClusterNode>) {
     // Their numbers are sorted: a node is large, and slow to move.
     let nodes = Array(nodes)
-    self.nodes = nodes.indices.sorted { nodes[$0].id < nodes[$1].id }.map { NodeLoad(node: nodes[$0]) }
+    let isMixed = nodes.hasNodeWithoutSecondPorts
+    let order = nodes.indices.sorted { nodes[$0].id < nodes[$1].id }
+    self.nodes = order.map { NodeLoad(node: nodes[$0], isMixed: isMixed) }
     for (position, load) in self.nodes.enumerated() { positions[load.node.id] = position }
   }
 
@@ -141,7 +156,9 @@ struct ClusterLoad {
     return positions.map { position in
       let leaving = predecessor == position ? 1 : 0
       let ofService = nodes[position].tasksByService[task.serviceID, default: 0] - leaving
-      return (nodes[position].isFailing(for: task.serviceID) ? 1 : 0, groups?[position] ?? 0, ofService, nodes[position].taskCount - leaving, leaving)
+      let yielding = nodes[position].yieldsManagerPort(to: task) ? 1 : 0
+      let failing = nodes[position].isFailing(for: task.serviceID) ? 1 : 0
+      return (yielding, failing, groups?[position] ?? 0, ofService, nodes[position].taskCount - leaving, leaving)
     }
   }
 

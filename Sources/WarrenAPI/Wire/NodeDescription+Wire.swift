@@ -8,6 +8,7 @@ extension NodeDescription {
       runtimeVersion: wire.runtimeVersion, warrenVersion: wire.warrenVersion, kernel: wire.kernel)
     featureLevel = FeatureLevel(rawValue: wire.featureLevel)
     if wire.hasUnderlay { underlay = Underlay(wire: wire.underlay) }
+    ownPorts = wire.ownPorts.compactMap { try? OwnPort(wire: $0) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -22,6 +23,7 @@ extension NodeDescription {
     message.kernel = kernel
     message.featureLevel = featureLevel.rawValue
     if let underlay { message.underlay = underlay.wire }
+    message.ownPorts = ownPorts.map(\.wire)
     message.restore(unknown)
     return message
   }

@@ -560,6 +560,32 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "CheckSecondPort" metadata.
+        package enum CheckSecondPort: Sendable {
+            /// Request type for "CheckSecondPort".
+            package typealias Input = Warren_V1_CheckSecondPortRequest
+            /// Response type for "CheckSecondPort".
+            package typealias Output = Warren_V1_CheckSecondPortResponse
+            /// Descriptor for "CheckSecondPort".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CheckSecondPort",
+                type: .unary
+            )
+        }
+        /// Namespace for "ProbePorts" metadata.
+        package enum ProbePorts: Sendable {
+            /// Request type for "ProbePorts".
+            package typealias Input = Warren_V1_PortProbes
+            /// Response type for "ProbePorts".
+            package typealias Output = Warren_V1_PortProbes
+            /// Descriptor for "ProbePorts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ProbePorts",
+                type: .unary
+            )
+        }
         /// Namespace for "ShareImage" metadata.
         package enum ShareImage: Sendable {
             /// Request type for "ShareImage".
@@ -889,6 +915,8 @@ package enum Warren_V1_WarrenAPI: Sendable {
             DeleteNetwork.descriptor,
             ListNetworks.descriptor,
             ListPeers.descriptor,
+            CheckSecondPort.descriptor,
+            ProbePorts.descriptor,
             ShareImage.descriptor,
             CreateVolume.descriptor,
             GetVolumeByName.descriptor,
@@ -1591,6 +1619,42 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ListPeersRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListPeersResponse>
+
+        /// Handle the "CheckSecondPort" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CheckSecondPortRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CheckSecondPortResponse` messages.
+        func checkSecondPort(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CheckSecondPortRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckSecondPortResponse>
+
+        /// Handle the "ProbePorts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_PortProbes` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_PortProbes` messages.
+        func probePorts(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_PortProbes>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PortProbes>
 
         /// Handle the "ShareImage" method.
         ///
@@ -2588,6 +2652,42 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ListPeersRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListPeersResponse>
+
+        /// Handle the "CheckSecondPort" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckSecondPortRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_CheckSecondPortResponse` message.
+        func checkSecondPort(
+            request: GRPCCore.ServerRequest<Warren_V1_CheckSecondPortRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckSecondPortResponse>
+
+        /// Handle the "ProbePorts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PortProbes` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_PortProbes` message.
+        func probePorts(
+            request: GRPCCore.ServerRequest<Warren_V1_PortProbes>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_PortProbes>
 
         /// Handle the "ShareImage" method.
         ///
@@ -3588,6 +3688,42 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ListPeersResponse
 
+        /// Handle the "CheckSecondPort" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CheckSecondPortRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_CheckSecondPortResponse` to respond with.
+        func checkSecondPort(
+            request: Warren_V1_CheckSecondPortRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_CheckSecondPortResponse
+
+        /// Handle the "ProbePorts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_PortProbes` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_PortProbes` to respond with.
+        func probePorts(
+            request: Warren_V1_PortProbes,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_PortProbes
+
         /// Handle the "ShareImage" method.
         ///
         /// > Source IDL Documentation:
@@ -4384,6 +4520,28 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CheckSecondPort.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckSecondPortRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckSecondPortResponse>(),
+            handler: { request, context in
+                try await self.checkSecondPort(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ProbePorts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PortProbes>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PortProbes>(),
+            handler: { request, context in
+                try await self.probePorts(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ShareImage.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ShareImageRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ShareImageResponse>(),
@@ -5065,6 +5223,28 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListPeersResponse> {
         let response = try await self.listPeers(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func checkSecondPort(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CheckSecondPortRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckSecondPortResponse> {
+        let response = try await self.checkSecondPort(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func probePorts(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_PortProbes>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PortProbes> {
+        let response = try await self.probePorts(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -5859,6 +6039,32 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListPeersResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ListPeersResponse>(
             message: try await self.listPeers(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func checkSecondPort(
+        request: GRPCCore.ServerRequest<Warren_V1_CheckSecondPortRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckSecondPortResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_CheckSecondPortResponse>(
+            message: try await self.checkSecondPort(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func probePorts(
+        request: GRPCCore.ServerRequest<Warren_V1_PortProbes>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_PortProbes> {
+        return GRPCCore.ServerResponse<Warren_V1_PortProbes>(
+            message: try await self.probePorts(
                 request: request.message,
                 context: context
             ),
@@ -7040,6 +7246,52 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListPeersResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListPeersResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CheckSecondPort" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckSecondPortRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckSecondPortRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckSecondPortResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func checkSecondPort<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckSecondPortRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckSecondPortRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckSecondPortResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckSecondPortResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ProbePorts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PortProbes` message.
+        ///   - serializer: A serializer for `Warren_V1_PortProbes` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_PortProbes` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func probePorts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PortProbes>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PortProbes>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_PortProbes>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PortProbes>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ShareImage" method.
@@ -8798,6 +9050,74 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ListPeers.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CheckSecondPort" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckSecondPortRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckSecondPortRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CheckSecondPortResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func checkSecondPort<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckSecondPortRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckSecondPortRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CheckSecondPortResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckSecondPortResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CheckSecondPort.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ProbePorts" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PortProbes` message.
+        ///   - serializer: A serializer for `Warren_V1_PortProbes` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_PortProbes` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func probePorts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PortProbes>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PortProbes>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_PortProbes>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PortProbes>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ProbePorts.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -10578,6 +10898,64 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListPeersRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListPeersResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckSecondPort" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CheckSecondPortRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkSecondPort<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CheckSecondPortRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckSecondPortResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.checkSecondPort(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckSecondPortRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckSecondPortResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ProbePorts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_PortProbes` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func probePorts<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_PortProbes>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PortProbes>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.probePorts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PortProbes>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PortProbes>(),
             options: options,
             onResponse: handleResponse
         )
@@ -12410,6 +12788,72 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.listPeers(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckSecondPort" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For a node that is about to yield a port. Fails unless the other nodes reach its second port.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkSecondPort<Result>(
+        _ message: Warren_V1_CheckSecondPortRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckSecondPortResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CheckSecondPortRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.checkSecondPort(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ProbePorts" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For the leader: asks a manager that has no worker session which second ports it reaches.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func probePorts<Result>(
+        _ message: Warren_V1_PortProbes,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PortProbes>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_PortProbes>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.probePorts(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -31,7 +31,7 @@ extension Agent {
     }
   }
 
-  func reportEngine() async {
+  package func reportEngine() async {
     await lookAtEngine(within: Self.nextLook)
     description = await reconcilers.describe(configuration.node.description)
     await tellNode()

@@ -12,10 +12,11 @@ package struct ReconcilerList: NodeReconciler {
   /// - Parameter parallelCreations: more than a few only compete for disk and processor.
   package init(
     secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, catalog: CatalogReconciler,
-    network: NetworkReconciler, parallelCreations: Int = 8
+    ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler, parallelCreations: Int = 8
   ) {
     // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
-    self.init([secrets, images, volumes, catalog, CreationLimit(parallelCreations), network])
+    let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, catalog, ownPorts]
+    self.init(waiting.compactMap(\.self) + [CreationLimit(parallelCreations), network])
   }
 
   package func take(_ state: Assignment) async {

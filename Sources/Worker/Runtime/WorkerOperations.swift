@@ -9,11 +9,12 @@ package struct WorkerOperations: NodeOperations {
   private let volumes: VolumeMounter
   private let paths: PathGuard
   private let cluster: ClusterRouting?
+  private let prober: PortProber?
   private let now: @Sendable () -> Timestamp
 
   package init(
     agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, cluster: ClusterRouting?,
-    now: @escaping @Sendable () -> Timestamp
+    prober: PortProber? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
     self.agent = agent
@@ -21,6 +22,7 @@ package struct WorkerOperations: NodeOperations {
     self.volumes = volumes.mounter
     paths = volumes.paths
     self.cluster = cluster
+    self.prober = prober
   }
 
   package func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
@@ -78,6 +80,8 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func listPeers() async throws -> [MeshPeerStatus] { try await cluster?.peers() ?? [] }
+
+  package func probePorts(_ probes: [PortProbe]) async -> [PortProbe] { await prober?.unreached(of: probes) ?? probes }
 
   package func usage() async -> [ResourceUsage] {
     let reader = UsageReader(namespace: runtime.client.namespace)

@@ -150,6 +150,15 @@ package actor NetworkSession: ManagerSession {
     return try await client.whileConnected { try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node) }
   }
 
+  /// Asks the manager of the session whether this node may yield the port.
+  package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
+    guard let link, !link.isOver else { throw WarrenError(.unavailable, "the worker has no session to a manager") }
+    let client = GRPCClient(transport: try dial(link.address))
+    try await client.whileConnected {
+      try await Warren_V1_WarrenAPI.Client(wrapping: client).requireSecondPort(port, of: node)
+    }
+  }
+
   private func current() throws(WarrenError) -> ManagerLink {
     if let link { return link }
     throw WarrenError(.failedPrecondition, "the worker has no session to a manager; open one")

@@ -82,6 +82,10 @@ struct OperationServer: Sendable {
     case .listPeers:
       try await started(writer)
       for peer in try await operations.listPeers() { try await writer.write(.with { $0.peer = peer.wire(on: node) }) }
+    case .probePorts(let probes):
+      try await started(writer)
+      let unreached = try await operations.probePorts([PortProbe](wire: probes))
+      try await writer.write(.with { $0.unreached = unreached.wire })
     case .listUsage:
       try await started(writer)
       let usage = try await operations.usage()
@@ -138,7 +142,7 @@ struct OperationServer: Sendable {
     case .surveyData(let survey):
       try await started(writer)
       try await write(try await operations.surveyData(paths: survey.paths), writer)
-    case .probePorts, nil:
+    case nil:
       throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
     }
   }

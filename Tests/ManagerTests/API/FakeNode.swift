@@ -89,5 +89,6 @@ final class FakeNode: NodeOperations, WithoutVolumes {
     return [ResourceUsage(), usage]
   }
 
+  func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
   func listPeers() -> [MeshPeerStatus] { [MeshPeerStatus(peer: "edge-2", path: .relayed)] }
 }

@@ -224,6 +224,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes {
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] { [] }
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> { endless() }
   func pruneImages() async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
+  func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
   func listPeers() -> [MeshPeerStatus] { [] }
   func usage() -> [ResourceUsage] { [] }
 }

@@ -67,6 +67,11 @@ extension RandomModel {
       hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(), warrenVersion: text(), kernel: text())
     description.featureLevel = pick([.base, .current])
     description.underlay = optional { $0.underlay() }
+    description.ownPorts = list { model in
+      var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
+      own.isYielded = model.bool()
+      return own
+    }
     description.unknown = unknown()
     var value = ClusterNode(id: NodeID(text()), roles: pick([[], [.worker], [.manager], [.manager, .worker]]), description: description)
     value.meta = meta()

@@ -17,6 +17,14 @@ import Testing
     ports: [.init(number: 9090, use: "metrics and health", holder: nil)], disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
     clock: .init(now: 1_800_000_000, isSynchronised: true), kernelWireGuard: .works())
 
+  @Test func aClosedSecondPortIsAHintAndNoWarning() {
+    var facts = Self.healthy
+    facts.yieldedPorts = [.api]
+    facts.secondPortFilters[.mesh] = InputFilter(table: "ip filter", chain: "INPUT", isUFW: true, closedPorts: [24784])
+    let text = "8080 is yielded to a task, 24781 serves the API; to publish 51820 in a cluster: ufw allow 24784/udp"
+    #expect(DoctorRules.secondPorts(facts) == .ok("second ports", text))
+  }
+
   @Test func aHealthyMachinePasses() {
     #expect(DoctorRules.checks(Self.healthy).allSatisfy { $0.outcome == .ok && $0.fix.isEmpty })
   }

@@ -1,0 +1,27 @@
+extension ClusterNode {
+  /// The ports that it would yield.
+  /// - Parameter isMixed: see `hasNodeWithoutSecondPorts`.
+  package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
+    guard roles.contains(.worker) else { return [] }
+    return description.ownPorts.filter { !isMixed || !$0.isClusterPort || $0.isYielded }
+  }
+
+  fileprivate func keeps(_ port: PublishedPort, isMixed: Bool) -> Bool {
+    guard roles.contains(.worker) else { return false }
+    if yieldablePorts(isMixed: isMixed).contains(where: { $0.isWanted(by: [port]) }) { return false }
+    if description.ownPorts.contains(where: { $0.secondListener.conflicts(with: port) }) { return true }
+    guard port.transport == .tcp else { return description.underlay?.port == port.hostPort }
+    return roles.contains(.manager) && [apiAddress, raftAddress].contains { HostPort($0)?.port == Int(port.hostPort) }
+  }
+}
+
+extension Sequence<ClusterNode> {
+  /// An older node never tries a second port, so it would lose a peer that yields.
+  package var hasNodeWithoutSecondPorts: Bool { contains { $0.description.featureLevel < .compose } }
+
+  /// A node that runs tasks, and on which Warren holds this port and would not yield it.
+  package func keeper(of port: PublishedPort) -> ClusterNode? {
+    let isMixed = hasNodeWithoutSecondPorts
+    return first { $0.keeps(port, isMixed: isMixed) }
+  }
+}

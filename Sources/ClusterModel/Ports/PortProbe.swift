@@ -1,0 +1,18 @@
+/// The second port of a node, for another node to try.
+package struct PortProbe: Hashable, Sendable {
+  package var node: NodeID
+  /// The host that the node advertises. Empty for the mesh, where each node has its own endpoint for a peer.
+  package var host: String
+  package var port: OwnPort
+
+  package init(node: NodeID, host: String, port: OwnPort) {
+    self.node = node
+    self.host = host
+    self.port = port
+  }
+
+  package init(_ port: OwnPort, of node: ClusterNode) {
+    let address = port.use == .api ? node.apiAddress : port.use == .raft ? node.raftAddress : ""
+    self.init(node: node.id, host: HostPort(address)?.host ?? "", port: port)
+  }
+}

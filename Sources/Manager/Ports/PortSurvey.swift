@@ -1,0 +1,89 @@
+package import ClusterModel
+
+/// Has the nodes try each other's second ports, before first ports are yielded.
+package struct PortSurvey: Sendable {
+  /// `NodeOperations.probePorts` on a node.
+  package typealias Ask = @Sendable (ClusterNode, [PortProbe]) async throws -> [PortProbe]
+
+  private struct Answer {
+    var node: NodeID
+    var unreached: [PortProbe]
+    var isSilent = false
+  }
+
+  private let nodes: [ClusterNode]
+  private let ask: Ask
+
+  package init(nodes: [ClusterNode], ask: @escaping Ask) {
+    self.nodes = nodes.sorted { $0.id < $1.id }
+    self.ask = ask
+  }
+
+  /// - Parameter excusesSilence: passes over nodes that do not answer. A task must be able to leave a failed node.
+  /// - Throws: `failedPrecondition` naming the ports to open, or the nodes to upgrade or to start.
+  package func require(_ probes: [PortProbe], excusesSilence: Bool) async throws(WarrenError) {
+    guard !probes.isEmpty, nodes.count > 1 else { return }
+    let outdated = nodes.filter { $0.description.featureLevel < .compose }.map(\.id)
+    guard outdated.isEmpty else {
+      throw Self.refusal(probes, "older versions do not know its second port; upgrade \(Self.list(outdated))")
+    }
+    // Nothing answers on the mesh's second port until its node is told to.
+    let listeners = await answers { node in probes.filter { $0.node == node.id && $0.port.use == .mesh } }
+    if let taken = listeners.first(where: { !$0.isSilent }) {
+      let ports = Self.secondPorts(taken.unreached)
+      throw Self.refusal(taken.unreached, "another program on \(taken.node) uses its second port \(ports); stop it")
+    }
+    let failures = await answers { node in
+      probes.filter { $0.node != node.id && ($0.port.use != .raft || node.holdsLog) }
+    }
+    let silent = (listeners + failures).filter(\.isSilent)
+    if !excusesSilence, !silent.isEmpty {
+      let names = Self.list(silent.map(\.node))
+      let untried = silent.flatMap(\.unreached)
+      throw Self.refusal(
+        untried,
+        "its second port \(Self.secondPorts(untried)) could not be tried from \(names), which did not answer; "
+          + "start or remove \(names)")
+    }
+    let blocked = failures.filter { !$0.isSilent }
+    if blocked.isEmpty { return }
+    let unreached = blocked.flatMap(\.unreached)
+    throw Self.refusal(
+      unreached,
+      "its second port is not reachable from \(Self.list(blocked.map(\.node))); "
+        + "open \(Self.secondPorts(unreached)) on \(Self.list(unreached.map(\.node))) to the other nodes")
+  }
+
+  /// Of the nodes that have not reached all of their probes.
+  private func answers(to probes: (ClusterNode) -> [PortProbe]) async -> [Answer] {
+    await withTaskGroup(of: Answer.self) { group in
+      for node in nodes {
+        let asked = probes(node)
+        if asked.isEmpty { continue }
+        group.addTask {
+          guard let unreached = try? await ask(node, asked) else {
+            return Answer(node: node.id, unreached: asked, isSilent: true)
+          }
+          return Answer(node: node.id, unreached: asked.filter(unreached.contains))
+        }
+      }
+      var all: [Answer] = []
+      for await answer in group where !answer.unreached.isEmpty { all.append(answer) }
+      return all.sorted { $0.node < $1.node }
+    }
+  }
+
+  private static func refusal(_ probes: [PortProbe], _ reason: String) -> WarrenError {
+    let ports = list(probes.map(\.port.firstListener.displayText))
+    return WarrenError(.failedPrecondition, "Warren cannot yield port \(ports): \(reason), or publish another port")
+  }
+
+  private static func secondPorts(_ probes: [PortProbe]) -> String {
+    list(probes.map(\.port.secondListener.displayText))
+  }
+
+  private static func list(_ items: [some CustomStringConvertible]) -> String {
+    let all = Set(items.map(\.description)).sorted()
+    return all.prefix(10).joined(separator: ", ") + (all.count > 10 ? " and \(all.count - 10) more" : "")
+  }
+}

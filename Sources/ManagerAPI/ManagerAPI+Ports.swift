@@ -1,0 +1,77 @@
+package import ClusterModel
+import ClusterStore
+package import ClusterTLS
+package import GRPCCore
+import GRPCNIOTransportHTTP2Posix
+import Manager
+import WarrenAPI
+package import WarrenProto
+
+/// The checks before a node yields one of Warren's ports.
+extension ManagerAPI {
+  /// How managers try second ports. One that runs no containers has no worker session to be asked over.
+  package struct PortProbing: Sendable {
+    let tls: ManagerTLS
+    let local: @Sendable ([PortProbe]) async -> [PortProbe]
+
+    package init(tls: ManagerTLS, local: @escaping @Sendable ([PortProbe]) async -> [PortProbe]) {
+      self.tls = tls
+      self.local = local
+    }
+  }
+
+  private static let probeTimeout = Duration.seconds(6)
+
+  package func checkSecondPort(
+    request: Warren_V1_CheckSecondPortRequest, context: ServerContext
+  ) async throws -> Warren_V1_CheckSecondPortResponse {
+    let id = NodeID(request.nodeID)
+    guard try AuthorizedCall.ownNode() ?? id == id else {
+      throw WarrenError(.permissionDenied, "a node may ask about its own ports only")
+    }
+    let view = try await currentView()
+    let node = try view.findNode(request.nodeID)
+    let port = try OwnPort(wire: request.port)
+    // A worker must not make other nodes connect to an address of its choice.
+    guard port == OwnPort(meshPort: port.port) || node.roles.contains(.manager) && [.api, .raft].contains(port) else {
+      throw WarrenError(.invalidArgument, "port \(port.port) is not a cluster port of node \(id); nothing was checked")
+    }
+    try await portSurvey(in: view).require([PortProbe(port, of: node)], excusesSilence: true)
+    return .init()
+  }
+
+  package func probePorts(request: Warren_V1_PortProbes, context: ServerContext) async throws -> Warren_V1_PortProbes {
+    try await portProbing?.local([PortProbe](wire: request)).wire ?? request
+  }
+
+  /// - Returns: what to tell the user about the ports that are yielded to these services.
+  /// - Throws: `failedPrecondition` when a second port is not seen to work.
+  func checkYields(to specs: [ServiceSpec]) async throws -> [Finding] {
+    let view = store.view
+    let plan = YieldPlan(for: specs, in: view, now: store.now())
+    if !plan.probes.isEmpty { try await portSurvey(in: view).require(plan.probes, excusesSilence: false) }
+    return plan.findings
+  }
+
+  private func portSurvey(in view: StoreView) -> PortSurvey {
+    PortSurvey(nodes: Array(view.nodes)) { node, probes in
+      try await withDeadline(Self.probeTimeout) { try await ask(node, toTry: probes) }
+    }
+  }
+
+  private func ask(_ node: ClusterNode, toTry probes: [PortProbe]) async throws -> [PortProbe] {
+    guard !node.roles.contains(.worker), let portProbing else {
+      // Its session may be on the way to a new leader.
+      while node.state == .ready, (try? operations(on: node.id, for: "")) == nil {
+        try await Task.sleep(for: .milliseconds(100))
+      }
+      return try await operations(on: node.id, for: "").probePorts(probes)
+    }
+    if node.id == identity.node { return await portProbing.local(probes) }
+    let dial = ManagerDial(try HostPort(manager: node.apiAddress), tls: portProbing.tls)
+    let answer = try await dial.call { client, options in
+      try await Warren_V1_WarrenAPI.Client(wrapping: client).probePorts(probes.wire, options: options)
+    }
+    return try [PortProbe](wire: answer)
+  }
+}

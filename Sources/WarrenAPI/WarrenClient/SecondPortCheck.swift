@@ -1,0 +1,22 @@
+package import ClusterModel
+import GRPCCore
+package import WarrenProto
+
+extension Warren_V1_WarrenAPI.ClientProtocol {
+  /// Has the leader check that the other nodes reach this node's second port.
+  /// - Throws: `failedPrecondition` when the port must not be yielded.
+  package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
+    var options = CallOptions.defaults
+    options.timeout = .seconds(20)
+    var request = Warren_V1_CheckSecondPortRequest()
+    request.nodeID = node.rawValue
+    request.port = port.wire
+    do { _ = try await checkSecondPort(request, options: options) } catch let error as RPCError {
+      guard error.code == .unimplemented else { throw WarrenError(error) }
+      throw WarrenError(
+        .failedPrecondition,
+        "Warren cannot yield port \(port.firstListener.displayText): older versions do not know its second port; "
+          + "upgrade the managers, or publish another port")
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package import ClusterModel
+package import Logging
+
+/// Yields Warren's own ports while tasks publish them, and takes them back afterwards.
+package actor OwnPortReconciler: NodeReconciler {
+  /// Asks the leader whether the other nodes reach the second port. `failedPrecondition` is a refusal; any other error
+  /// means that there is no answer yet.
+  package typealias Check = @Sendable (OwnPort) async throws -> Void
+
+  /// Long enough for a task's replacement to arrive.
+  static let takeBackDelay = Duration.seconds(3)
+  static let retryDelay = Duration.seconds(10)
+  static let reconnectDelay = Duration.seconds(1)
+
+  /// One element whenever a port was yielded or taken back.
+  package nonisolated var changes: AsyncStream<Void> { changed.stream }
+
+  private let holders: [any PortHolder]
+  private let record: YieldRecord
+  private let check: Check
+  private let clock: any Clock<Duration>
+  private let logger: Logger
+  private let changed = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private var demand = PortDemand()
+  private var yielded: [OwnPort.Use: OwnPort] = [:]
+  /// Why the last attempt to yield or to take back has failed.
+  private var problems: [OwnPort.Use: WarrenError] = [:]
+  private var wakeUps: [AsyncStream<Void>.Continuation] = []
+  /// Until then a container that is not known yet may have a port.
+  private var isRestored = false
+
+  package init(
+    holders: [any PortHolder], record: YieldRecord, clock: any Clock<Duration> = .continuous, logger: Logger,
+    check: @escaping Check
+  ) async throws {
+    self.holders = holders
+    self.record = record
+    self.check = check
+    self.clock = clock
+    self.logger = logger
+    let recorded = record.read()
+    for port in recorded {
+      guard let holder = holders.first(where: { $0.use == port.use }) else { continue }
+      try await holder.move(port)
+      yielded[port.use] = port
+    }
+    // After a demotion, or with an address that is now set by a flag.
+    if yielded.count != recorded.count { try? record.write(Array(yielded.values)) }
+  }
+
+  package func take(_ state: Assignment) async {
+    demand.apply(state)
+    wake()
+  }
+
+  package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
+    for container in running.map(\.container) { demand.containers[container.id] = container.task.spec.ports }
+    isRestored = true
+    wake()
+    return []
+  }
+
+  package nonisolated func prepare(
+    _ request: ContainerRequest, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    if !request.container.task.spec.ports.isEmpty { try await waitForPorts(of: request) }
+    return try await create(request.inputs)
+  }
+
+  package func release(_ containerID: String) async {
+    if demand.containers.removeValue(forKey: containerID) != nil { wake() }
+  }
+
+  package func describe(_ node: NodeDescription) async -> NodeDescription {
+    var node = node
+    node.ownPorts = []
+    for holder in holders { if let port = await port(of: holder) { node.ownPorts.append(port) } }
+    return node
+  }
+
+  package func run() async {
+    await withDiscardingTaskGroup { group in
+      for holder in holders { group.addTask { await self.follow(holder) } }
+    }
+  }
+
+  private func wake() { for wakeUp in wakeUps { wakeUp.yield() } }
+
+  private func port(of holder: any PortHolder) async -> OwnPort? {
+    let held = await holder.ownPort
+    return yielded[holder.use] ?? held
+  }
+
+  private func waitForPorts(of request: ContainerRequest) async throws {
+    let ports = request.container.task.spec.ports
+    demand.containers[request.container.id] = ports
+    wake()
+    var message = ""
+    defer { if !message.isEmpty { request.progress("") } }
+    for holder in holders {
+      while let port = await port(of: holder), !port.isYielded, port.isWanted(by: ports) {
+        if let problem = problems[port.use] {
+          if problem.code == .failedPrecondition { throw problem }
+          let text = "waiting for Warren to yield port \(port.port): \(problem.message)"
+          if exchange(&message, with: text) != text { request.progress(text) }
+        }
+        try await clock.sleep(for: .milliseconds(50))
+      }
+    }
+  }
+
+  /// The only place where this holder is moved, so that moves never overlap.
+  private func follow(_ holder: any PortHolder) async {
+    let (events, wakeUp) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    wakeUps.append(wakeUp)
+    wakeUp.yield()
+    for await _ in events where isRestored {
+      while !Task.isCancelled, let port = await port(of: holder), port.isYielded != demand.wants(port) {
+        do {
+          if port.isYielded { try await takeBack(port, for: holder) } else { try await yield(port, of: holder) }
+          problems[port.use] = nil
+        } catch {
+          if !Task.isCancelled { await pause(after: error, moving: port) }
+        }
+      }
+      problems[holder.use] = nil
+    }
+  }
+
+  private func yield(_ port: OwnPort, of holder: any PortHolder) async throws {
+    if port.isClusterPort { try await check(port) }
+    // The mesh may have opened its device on another port meanwhile.
+    guard await holder.ownPort == port else { return }
+    var port = port
+    port.isYielded = true
+    try await holder.move(port)
+    yielded[port.use] = port
+    finishMove(of: port, event: "port.yielded")
+  }
+
+  private func takeBack(_ port: OwnPort, for holder: any PortHolder) async throws {
+    try await clock.sleep(for: Self.takeBackDelay)
+    if demand.wants(port) { return }
+    var returned = port
+    returned.isYielded = false
+    // First, so that a container that is prepared meanwhile waits for the next yield.
+    yielded[port.use] = nil
+    do { try await holder.move(returned) } catch {
+      yielded[port.use] = port
+      throw error
+    }
+    finishMove(of: port, event: "port.taken-back")
+  }
+
+  private func finishMove(of port: OwnPort, event: Logger.Message) {
+    do { try record.write(Array(yielded.values)) } catch {
+      logger.error("port.not-recorded", metadata: ["port": "\(port.port)", "error": "\(error)"])
+    }
+    logger.notice(event, metadata: ["port": "\(port.port)", "use": "\(port.use)", "second_port": "\(port.secondPort)"])
+    changed.continuation.yield()
+  }
+
+  private func pause(after error: any Error, moving port: OwnPort) async {
+    let problem = error as? WarrenError ?? WarrenError(.unavailable, "\(error)")
+    if problems.updateValue(problem, forKey: port.use)?.message != problem.message {
+      let event: Logger.Message = port.isYielded ? "port.not-taken-back" : "port.not-yielded"
+      logger.warning(event, metadata: ["port": "\(port.port)", "reason": "\(problem.message)"])
+    }
+    try? await clock.sleep(for: problem.code == .failedPrecondition ? Self.retryDelay : Self.reconnectDelay)
+  }
+}

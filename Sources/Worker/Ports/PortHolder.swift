@@ -1,0 +1,26 @@
+package import ClusterModel
+package import HostNetwork
+package import Listeners
+
+/// A part of the daemon that listens on a port which it can yield.
+package protocol PortHolder: Sendable {
+  var use: OwnPort.Use { get }
+  /// Its ports while it has not yielded. Nil when it cannot yield.
+  var ownPort: OwnPort? { get async }
+  /// Frees the first port or takes it, as `isYielded` says.
+  func move(_ port: OwnPort) async throws
+}
+
+extension YieldingListener: PortHolder {
+  package var use: OwnPort.Use { port.use }
+  package var ownPort: OwnPort? { port }
+
+  package func move(_ port: OwnPort) async throws {
+    if port.isYielded { await close() } else { try open() }
+  }
+}
+
+extension Mesh: PortHolder {
+  package nonisolated var use: OwnPort.Use { .mesh }
+  package var ownPort: OwnPort? { OwnPort(meshPort: report.port) }
+}

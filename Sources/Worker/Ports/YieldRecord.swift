@@ -1,0 +1,22 @@
+package import ClusterModel
+import ClusterSecurity
+import FoundationEssentials
+
+/// The ports that a node has yielded. A daemon that starts leaves them alone, and needs no manager to know that.
+package struct YieldRecord: Sendable {
+  private let directory: String
+  private var file: PrivateFile { PrivateFile("\(directory)/yielded-ports.json") }
+
+  package init(dataDirectory: String) { directory = "\(dataDirectory)/network" }
+
+  /// Empty when the file is missing or damaged: the node then asks a manager again.
+  package func read() -> [OwnPort] {
+    (try? file.read().map { try JSONDecoder().decode([OwnPort].self, from: Data($0)) }) ?? []
+  }
+
+  func write(_ ports: [OwnPort]) throws {
+    if ports.isEmpty { return file.remove() }
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    try file.write(Array(JSONEncoder().encode(ports)))
+  }
+}
