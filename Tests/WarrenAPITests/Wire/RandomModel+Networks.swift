@@ -4,7 +4,9 @@ extension RandomModel {
   mutating func address() -> IPv4Address { IPv4Address(rawValue: UInt32(count())) }
   mutating func subnet() -> IPv4Subnet { IPv4Subnet(address: address(), prefixLength: int(8...30)) }
   mutating func range() -> ClusterRange { pick(ClusterRange.defaults) }
-  mutating func attachment() -> NetworkAttachment { NetworkAttachment(name: text(), aliases: texts()) }
+  mutating func attachment() -> NetworkAttachment {
+    NetworkAttachment(name: text(), aliases: texts(), address: optional { $0.address() })
+  }
 
   mutating func publishedPort() -> PublishedPort {
     var value = PublishedPort(hostIP: text(), hostPort: port(), containerPort: port(), transport: pick([.tcp, .udp]))

@@ -5,7 +5,7 @@ extension RandomModel {
   static let findingKinds: [Finding.Kind] = [
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
-    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
+    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .portYielded,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack,
