@@ -81,6 +81,7 @@ struct ApplyWait {
     let replicas = service.spec.isGlobal ? nil : Int(service.spec.replicated.replicas)
     var progress = ServiceProgress(name: service.spec.name, goal: .running(replicas: replicas))
     progress.waitsForCompletion = jobs.contains(service.spec.name)
+    if let spec = try? ServiceSpec(wire: service.spec), spec.stack != nil { progress.monitor = spec.update.monitor }
     if result.isRolling {
       var rollout = RolloutWait(client: client, timeout: timeout, makePrinter: makePrinter)
       rollout.wayBack = wayBack
