@@ -171,7 +171,8 @@ package actor Mesh {
   /// Answers `reaches` of other nodes on this port, for as long as a survey takes.
   /// - Returns: false when another program has the port.
   package func answerProbes(on port: UInt16) -> Bool {
-    if report.port == port { return true }
+    // A node outside the mesh is not probed, and another daemon on its host may need the port.
+    if paths == nil || report.port == port { return true }
     echo = echo ?? (try? UDPEcho(port: port))
     echoing?.cancel()
     echoing = Task {

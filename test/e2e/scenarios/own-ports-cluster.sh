@@ -28,7 +28,7 @@ block h1 'ip saddr 10.250.0.14 tcp dport 24781'
 check "the API's" refuses 1 'from h4; open 24781/tcp on h1' deploy h4 "$ports"
 check "a host port still goes to a worker" service plain --publish 8080:80
 check "which is h4" runs_on plain h4
-api service delete plain >/dev/null
+api service delete plain >/dev/null 2>&1
 unblock h1
 block h2 'ip saddr 10.250.0.13 tcp dport 24782'
 check "Raft's" refuses 1 'from h3; open 24782/tcp on h2' deploy h4 "$ports"
@@ -72,3 +72,9 @@ check "the stack publishes another port" deploy h2 8081:80
 for host in h1 h2 h4 h5; do check "$host has its ports again" eventually 30 has_yielded $host ''; done
 check "the mesh is back on 51820" eventually 30 has_path h1 h2 DIRECT '(.endpoint | endswith(":51820"))'
 check "and carries traffic" eventually 30 serves h5 127.0.0.1:8081 h1:8081 h4:8081
+
+echo "  -- two daemons on one host"
+check "a second daemon joins" starts h1 worker start --manager h1:8080 --node-id extra --token "$(token worker)" \
+  --data-dir /run/extra --bridge extra0 --cni-subnet 10.97.0.0/24 --containerd-namespace extra
+check "the ports are yielded again" deploy h2 "$ports"
+check "and served on that host" eventually 30 serves h3 h1:8080 h1:9090
