@@ -25,6 +25,7 @@ extension ClusterService {
     if waitsToStart {
       spec.task = template
     } else if force || template != spec.task {
+      if force { pulledDigest = "" }
       let digest = force || template.container.image != spec.task.container.image ? nil : imageDigests[revision]
       let known = force ? nil : revisions.first { $0.task == template && imageDigests[$0.number] == digest }?.number
       // A new revision needs the same migrations as the one that it is made from.
@@ -36,6 +37,15 @@ extension ClusterService {
         awaitedJobs.append(AwaitedJob(revision: revision, job: awaited.job, jobRevision: awaited.jobRevision))
       }
     }
+  }
+
+  /// Rolls out the digest that was pulled for it, in one revision with its other changes since `old`.
+  package mutating func takePulledImage(since old: ClusterService, at time: Timestamp) {
+    let digest = exchange(&pulledDigest, with: "")
+    if digest.isEmpty || digest == imageDigests[revision] { return }
+    // A revision that it had before keeps its digest, for rollbacks.
+    if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
+    imageDigests[revision] = digest
   }
 
   /// Returns to an earlier template, as the revision that had it last, with that revision's image digest. If that
@@ -112,10 +122,11 @@ extension ClusterService {
     var from = revision
     if let rollout, rollout.from != number {
       let wasWhole = rollout.isOver || rollout.state == .promoted || rollout.kind == .rollback && !awaitsJobs
-      if !wasWhole { from = rollout.from }
+      if !wasWhole, !rollout.isRebalance { from = rollout.from }
     }
     revisions.removeAll { $0.number == number || $0.number == revision }
     revisions.append(ServiceRevision(number: revision, task: spec.task, madeAt: rollout?.startedAt ?? meta.createdAt))
+    if template.container.image != spec.task.container.image { pulledDigest = "" }
     (revision, spec.task) = (number, template)
     rollout = Rollout(kind, from: from, to: number, at: time)
     if kind == .update { rollout?.strategy = spec.update.strategy }

@@ -23,6 +23,11 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var pins: [Int: NodeID] = [:]
   /// The runs of jobs that its revisions still wait for.
   package var awaitedJobs: [AwaitedJob] = []
+  package var control = ServiceControl()
+  /// What its tasks get. It follows `control` in the start order.
+  package var appliedControl = ServiceControl()
+  /// What its image's tag meant at the last pull for it, if that is not what it runs. The next deploy takes it.
+  package var pulledDigest = ""
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {

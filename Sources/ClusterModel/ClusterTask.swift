@@ -55,6 +55,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var lingers = false
   /// The image of its successor. A rollout lets the task run until its node has that.
   package var nextImage: ImageRequest?
+  package var control = ServiceControl()
   package var unknown = UnknownFields()
 
   package init(id: TaskID, serviceID: ServiceID, serviceName: String, slot: Int, revision: UInt64, spec: TaskSpec) {
@@ -186,6 +187,10 @@ package struct TaskStatus: Hashable, Sendable {
   package var postStartFailure = ""
   /// What went wrong without stopping the container: at most `mostWarnings`, the oldest first.
   package var warnings: [String] = []
+  /// It waits until its service is started.
+  package var isStopped = false
+  /// That its container was created under.
+  package var controlGeneration: UInt64 = 0
   package var unknown = UnknownFields()
 
   package init(state: TaskState = .pending, attempt: Int = 0, message: String = "", since: Timestamp = .epoch) {

@@ -16,8 +16,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let operations = FeatureLevel(rawValue: 5)
   package static let dataRecords = FeatureLevel(rawValue: 6)
   package static let compose = FeatureLevel(rawValue: 7)
+  package static let commands = FeatureLevel(rawValue: 8)
   /// The level of this version.
-  package static let current = compose
+  package static let current = commands
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -31,6 +32,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .operations: "stack history and stored operations"
     case .dataRecords: "records of paths and the trash"
     case .compose: "hooks, fixed addresses and other Compose settings"
+    case .commands: "jobs, rebalancing and commands for containers"
     default: "the features of level \(rawValue)"
     }
   }

@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 package import GRPCCore
+import Manager
 import NIOConcurrencyHelpers
 import SwiftProtobuf
 import WarrenAPI
@@ -54,6 +55,11 @@ extension ManagerAPI {
     let login = try view.registryLogin(for: request.reference).flatMap { try sealer.open($0.currentValue, in: view).login }
     try await context.whileConnected {
       for try await progress in try await node.operations.pullImage(request.reference, login: login) {
+        if let digest = progress.image?.digest, !request.forServices.isEmpty {
+          try await store.update {
+            for name in request.forServices { try $0.notePull(of: request.reference, digest: digest, for: name) }
+          }
+        }
         try await response.write(progress.wire(on: node.id))
       }
     }

@@ -53,6 +53,8 @@ struct RPCPolicy: Sendable {
     "ChangeRollout": RPCPolicy(.admins, .forwardedForData),
     "ApplyServices": RPCPolicy(.admins, .forwardedForData),
     "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader),
+    "ControlServices": RPCPolicy(.admins, .forwardedToLeader),
+    "Rebalance": RPCPolicy(.admins, .forwardedToLeader),
     "GetService": RPCPolicy(.adminsAndManagers),
     "ListServices": RPCPolicy(.adminsAndManagers),
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),

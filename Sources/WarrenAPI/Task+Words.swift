@@ -11,6 +11,7 @@ extension Warren_V1_TaskStatus {
 
   /// The state, and what the checks of a running task say unless all is well.
   package var stateWords: String {
+    if stopped, state == .waiting { return "stopped" }
     guard state == .running else { return state.word }
     if hasHealth, !health.ready { return "running (not ready)" }
     if hasHealth, health.state == .unhealthy { return "running (unhealthy)" }

@@ -12,10 +12,11 @@ struct ApplyPlan {
     var old: ClusterService?
     /// The same, as the managers answered.
     var answer: Warren_V1_Service?
+    var takesPulledImage = false
 
     /// Whether it is so already.
     var isNothing: Bool {
-      guard let old, !old.deleting else { return false }
+      guard let old, !old.deleting, !takesPulledImage else { return false }
       var same = wanted
       // In whichever case it is written.
       same.name = old.spec.name
@@ -30,7 +31,8 @@ struct ApplyPlan {
       if isNothing { return "\(old.spec.name) stays as it is.\n" }
       var spec = wanted
       spec.name = old.spec.name
-      let lines = try RolloutPlan(of: old, to: spec, force: false).text(tasks: tasks).split(separator: "\n")
+      let lines = try RolloutPlan(of: old, to: spec, force: takesPulledImage).text(tasks: tasks)
+        .split(separator: "\n")
       return "\(old.spec.name) changes:\n" + lines.map { "  \($0)\n" }.joined()
     }
   }
@@ -129,6 +131,10 @@ struct ApplyPlan {
   mutating func setPreview(_ preview: Warren_V1_ApplyServicesResponse) throws {
     self.preview = preview
     findings = try preview.findings.map(Finding.init(wire:))
-    for (index, service) in zip(changes.indices, preview.services) { changes[index].wanted = try ServiceSpec(wire: service.spec) }
+    for (index, service) in zip(changes.indices, preview.services) {
+      changes[index].wanted = try ServiceSpec(wire: service.spec)
+      let wasPulled = changes[index].old?.pulledDigest.isEmpty == false
+      changes[index].takesPulledImage = wasPulled && service.pulledDigest.isEmpty
+    }
   }
 }

@@ -58,7 +58,11 @@ struct ConvergenceWait {
           let task = progress.apply(change, now: TimeText.now())
           // The watch begins with the service's past tasks too, whose failures are not this change's.
           if let task, progress.synced || task.desiredState == .running { await report(task, &printer, &logged) }
-        case .tick: if progress.lacksReason || progress.hasOtherSize { await look(&progress, &printer) }
+        case .tick:
+          guard progress.lacksReason || progress.hasOtherSize || progress.wanted.contains(where: \.control.stopped),
+            let service = await look(&progress, &printer), service.control.stopped, progress.goal != .gone
+          else { break }
+          return printer.change(service.stoppedNote, matters: true)
         case .ended:
           if progress.goal == .gone { return }
           throw WarrenError(.notFound, "\(progress.name) was deleted meanwhile; see 'warren events'")
@@ -101,14 +105,17 @@ struct ConvergenceWait {
   }
 
   /// The watch says nothing of what a service waits for, nor that somebody else has scaled it meanwhile.
-  private func look(_ progress: inout ServiceProgress, _ printer: inout ProgressPrinter) async {
+  private func look(_ progress: inout ServiceProgress, _ printer: inout ProgressPrinter) async -> Warren_V1_Service? {
     var options = CallOptions.defaults
     options.timeout = .seconds(2)
-    guard let service = try? await client.service(serviceID, options) else { return }
-    if case .replicated(let mode) = service.spec.mode { progress.goal = .running(replicas: Int(mode.replicas)) }
-    guard service.waitingFor != progress.waitingFor else { return }
+    guard let service = try? await client.service(serviceID, options) else { return nil }
+    if case .replicated(let mode) = service.spec.mode, progress.goal != .gone {
+      progress.goal = .running(replicas: Int(mode.replicas))
+    }
+    guard service.waitingFor != progress.waitingFor else { return service }
     progress.waitingFor = service.waitingFor
     if !service.waitingFor.isEmpty { printer.change("\(progress.name): \(service.waitingWords)") }
+    return service
   }
 
   private func draw(_ progress: ServiceProgress, now: Google_Protobuf_Timestamp, _ printer: inout ProgressPrinter) {
@@ -124,6 +131,7 @@ struct ConvergenceWait {
 
   /// Tells what happened to a task; the first time its container ends, with the last lines it wrote.
   private func report(_ task: Warren_V1_Task, _ printer: inout ProgressPrinter, _ logged: inout Set<String>) async {
+    if task.status.message == ExitStatus.stoppedOnRequest { return }
     let troubled = task.desiredState == .running && [.waiting, .failed, .rejected].contains(task.status.state)
     if !task.status.isUp { printer.change("\(task.displayName): \(task.status.words)", matters: troubled) }
     if task.desiredState == .running, task.status.health.state == .unhealthy, logged.insert(task.id).inserted {

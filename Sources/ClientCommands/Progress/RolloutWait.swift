@@ -56,6 +56,10 @@ struct RolloutWait {
     while true {
       let service = try await client.service(asked.id, .defaults)
       let (rollout, name) = (service.rollout, service.spec.name)
+      if service.control.stopped {
+        printer.change(service.stoppedNote, matters: true)
+        return service
+      }
       let isUndone = asked.rollout.kind == .update && rollout.kind == .rollback && rollout.fromRevision == asked.rollout.toRevision
       // The leader brings back a beginning that is ahead of its own clock.
       let isSame = rollout.toRevision == asked.rollout.toRevision && Timestamp(wire: rollout.startedAt) <= Timestamp(wire: asked.rollout.startedAt)

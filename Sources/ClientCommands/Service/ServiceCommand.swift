@@ -8,6 +8,8 @@ struct ServiceCommand: AsyncParsableCommand {
     subcommands: [
       ServiceCreate.self, ServiceList.self, ServiceInspect.self, ServicePs.self, ServiceScale.self, ServiceUpdate.self,
       ServiceRollback.self, ServicePause.self, ServiceResume.self, ServicePromote.self, ServiceHistory.self, ServiceLogs.self, ServiceExec.self,
+      ServiceRun.self, ServiceCp.self, ServiceTop.self,
+      ServiceRestart.self, ServiceStop.self, ServiceStart.self, ServiceKill.self,
       ServiceDelete.self,
     ])
 }

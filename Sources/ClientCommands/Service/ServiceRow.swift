@@ -23,6 +23,7 @@ struct ServiceRow: ListDisplayable {
 
   private var standing: String {
     if service.deleting { return " (deleting)" }
+    if service.control.stopped { return " (stopped)" }
     if !service.waitingFor.isEmpty { return " (\(service.waitingWords))" }
     return service.spec.isGlobal ? " (global)" : ""
   }

@@ -109,7 +109,8 @@ struct NodeChanges {
       if new.status.state.isTerminal, changes[node] == nil { changes[node] = NodeChanges() }
       if let was, was.desiredState == new.desiredState, was.revision == new.revision, was.spec == new.spec, was.isStandby == new.isStandby,
         was.startsAfter == new.startsAfter, was.address == new.address, was.sealedVolumes == new.sealedVolumes,
-        was.paths == new.paths, was.awaitsVerification == new.awaitsVerification, was.nextImage == new.nextImage
+        was.paths == new.paths, was.awaitsVerification == new.awaitsVerification, was.nextImage == new.nextImage,
+        was.control == new.control
       {
         return
       }

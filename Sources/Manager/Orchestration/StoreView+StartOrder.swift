@@ -54,7 +54,7 @@ extension StoreView {
   }
 
   /// Whether each of its slots has a task that `counts`.
-  private func hasStarted(_ service: ClusterService, counts: (ClusterTask) -> Bool) -> Bool {
+  func hasStarted(_ service: ClusterService, counts: (ClusterTask) -> Bool) -> Bool {
     if service.waitsToStart { return false }
     let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
     switch service.spec.mode {

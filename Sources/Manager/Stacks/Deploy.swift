@@ -180,7 +180,11 @@ package struct Deploy: Sendable {
     try Self.checkOwner(of: old.spec, declared.spec)
     let restoration = restores == nil ? nil : rolloutKind
     let update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
-    let new = try update.apply(to: old, in: &transaction, now: now)
+    var new = try update.apply(to: old, in: &transaction, now: now)
+    if stack != nil, restores == nil, !ignoredServices.contains(name.lowercased()) {
+      new.takePulledImage(since: old, at: now)
+      new.request(.start)
+    }
     // The deploy as a whole was decided on what there was.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
     if restores == nil { try transaction.followUpdate(ofJob: old, to: new) }

@@ -47,10 +47,14 @@ package struct DeployVerdict {
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
     if service.deleting {
       failures.append(Problem(name: name, message: "was deleted meanwhile; see 'warren events'"))
+    } else if service.control.isStopped {
+      judgeControl(of: service)
     } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
       failures.append(problem)
     } else if let task = unsettled.first {
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
+    } else if view.tasksBehindControl(of: service).contains(where: { !isAway($0) }) {
+      judgeControl(of: service)
     } else if service.waitsToStart || service.rollout?.state == .running {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
     } else if tasks.isEmpty, service.spec.mode == .global, !waitsForNodes, isPastGrace(service.meta) {
@@ -59,6 +63,17 @@ package struct DeployVerdict {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
     } else if !jobs.contains(name), tasks.contains(where: { $0.status.state == .complete }) {
       notes.append("\(name) has ended with status 0; 'warren service update \(name) --force' runs it again")
+    }
+  }
+
+  private mutating func judgeControl(of service: ClusterService) {
+    let behind = view.tasksBehindControl(of: service)
+    if let task = behind.first(where: { !isAway($0) }) {
+      let step = service.control.isStopped ? "stopped" : "started again"
+      waiting.append(Problem(name: task.displayName, message: "has not \(step) yet"))
+    } else if let task = behind.first, let node = task.nodeID {
+      let message = "may still run; node \(node) is down; it stops when that node is back"
+      failures.append(Problem(name: task.displayName, message: message))
     }
   }
 
@@ -78,7 +93,7 @@ package struct DeployVerdict {
     if task.status.state == .complete { return task.meta.updatedAt }
     guard task.status.isUp, !task.awaitsPostStart, !isAway(task), !jobs.contains(service.spec.name) else { return nil }
     // A container that crashes again and again may pass its check in between.
-    if task.readinessCheck != nil, task.status.attempt == 0 { return task.meta.updatedAt }
+    if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
     let due = task.ranFrom + service.rolloutPolicy.monitor
     return due <= now ? due : nil
   }

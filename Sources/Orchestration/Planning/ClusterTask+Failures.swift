@@ -5,9 +5,7 @@ extension ClusterTask {
   /// Whether its restarts are unlikely to help. Many programs exit a few times while their database starts, so a
   /// container that runs gets about a quarter of a minute. One that cannot be started gets one more attempt.
   package var keepsFailing: Bool {
-    guard status.state == .waiting, let exit = status.lastExit, exit.reason != ExitStatus.lostWithItsMachine else {
-      return false
-    }
+    guard status.state == .waiting, !status.isStopped, status.lastExit?.isOwnFault == true else { return false }
     if couldNotStart { return status.attempt >= 2 }
     return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
   }

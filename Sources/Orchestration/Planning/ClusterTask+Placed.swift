@@ -14,7 +14,9 @@ extension ClusterTask {
   package var hasStarted: Bool { status.isUp && !awaitsPostStart || status.state == .complete }
 
   /// Its process has been started, whether or not it is healthy or still runs.
-  package var hasRun: Bool { status.state == .running ? !awaitsPostStart : status.lastExit != nil && !couldNotStart }
+  package var hasRun: Bool {
+    status.state == .running ? !awaitsPostStart : status.lastExit?.isOwnFault == true && !couldNotStart
+  }
 
   /// Whether it takes up resources and host ports of its node.
   func isOccupying(_ node: NodeID) -> Bool { nodeID == node && isPlaced && !status.state.isTerminal }

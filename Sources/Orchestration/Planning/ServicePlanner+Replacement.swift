@@ -33,7 +33,7 @@ extension ServicePlanner {
     guard let id = task.nodeID, task.isPlaced else { return .keep }
     let rules = rules(of: task)
     guard let node = node(of: task), rules.allow(node) else { return .replace(due: now) }
-    if task.isPinned { return .keep }
+    if task.isPinned || service.appliedControl.isStopped { return .keep }
     // With nowhere else to go, the task waits for its node: the container may well be running, and would have to be stopped then.
     if node.state == .down, task.slot > 0, hasAlternative(to: id, rules) { return .replace(due: now) }
     // The node is stored when its engine's state changes.

@@ -287,7 +287,7 @@ extension ClusterTask {
     case .failed, .rejected: true
     case .running where !status.postStartFailure.isEmpty: true
     case _ where spec.followsCompose: keepsFailing
-    default: status.attempt > 0 && status.lastExit.map { $0.reason != ExitStatus.lostWithItsMachine } ?? false
+    default: status.attempt > 0 && status.lastExit?.isOwnFault == true
     }
   }
 

@@ -37,7 +37,7 @@ package struct ServicePlanner {
     service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false, now: Timestamp, newID: @escaping () -> TaskID
   ) -> ServicePlan {
     var planner = Self(service: service, tasks: tasks, nodes: nodes, now: now, newID: newID)
-    planner.isHeld = isHeld
+    planner.isHeld = isHeld || service.appliedControl.isStopped
     planner.bringBackWhatIsAhead()
     planner.pinImages()
     planner.withdrawImageRequests()
@@ -52,6 +52,7 @@ package struct ServicePlanner {
       case .global: planner.planGlobal()
       }
     }
+    planner.applyControl()
     // Again, because the rollout may have failed, and may be resumed before the next plan.
     planner.withdrawImageRequests()
     return planner.result()
@@ -148,6 +149,7 @@ package struct ServicePlanner {
   private func isStopping(_ task: ClusterTask) -> Bool { task.desiredState != .running && !task.status.state.isTerminal && !isStuck(task) }
 
   private mutating func create(_ slot: Slot, _ template: Template) {
+    if service.appliedControl.isStopped { return }
     var task = ClusterTask(
       id: newID(), serviceID: service.id, serviceName: service.spec.name, slot: slot.key.number, revision: template.number, spec: template.spec)
     task.imageDigest = service.imageDigests[template.number] ?? ""

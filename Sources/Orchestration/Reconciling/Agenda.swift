@@ -46,7 +46,7 @@ package struct Agenda {
     if let new {
       if new.isRolling { rolling.insert(new.id) } else { rolling.remove(new.id) }
       if old?.rollout?.state != new.rollout?.state || old?.spec != new.spec || old?.revision != new.revision || old?.deleting != new.deleting
-        || old?.waitsToStart != new.waitsToStart || old?.awaitedJobs != new.awaitedJobs
+        || old?.waitsToStart != new.waitsToStart || old?.awaitedJobs != new.awaitedJobs || old?.control != new.control
       {
         services.insert(new.id)
         services.formUnion(waiting)
@@ -102,7 +102,9 @@ package struct Agenda {
 }
 
 extension ClusterService {
-  package var mayWaitForOthers: Bool { waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder }
+  package var mayWaitForOthers: Bool {
+    waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder || control != appliedControl
+  }
   /// Compose replaces containers in the order of their dependencies.
   package var isUpdatingInOrder: Bool {
     isRolling && rollout?.kind == .update && spec.task.followsCompose && !spec.startsAfter.isEmpty
@@ -147,5 +149,7 @@ extension ClusterTask {
   }
 
   /// What those look at that start after its service.
-  fileprivate var standing: [Bool] { [desiredState == .running, hasStarted, hasRun, status.state == .complete] }
+  fileprivate var standing: [Bool] {
+    [desiredState == .running, hasStarted, hasRun, status.state == .complete, status.follows(control)]
+  }
 }

@@ -42,8 +42,10 @@ package struct Reconciler {
       let begins = service.waitsToStart || !isHeld && service.awaitsJobs
       service.waitsToStart = false
       if begins { service.setAwaitedJobs([]) }
+      let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
+      if applies { service.appliedControl = service.control }
       var plan = ServicePlanner.plan(service: service, tasks: transaction.tasks(ofService: id), nodes: nodes, isHeld: isHeld, now: now, newID: newID)
-      if begins, plan.service == nil, !plan.removesService { plan.service = service }
+      if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
       let saved = transaction
       do {
         let complete = try apply(plan, of: service, to: &transaction, &budget)

@@ -19,6 +19,8 @@ package protocol ReconcilerTransaction {
   func tasks(ofService id: ServiceID) -> [ClusterTask]
   /// Whether all is up, or complete, that has to be before the service gets its first tasks or is updated.
   func mayStart(_ service: ClusterService) -> Bool
+  /// Whether it is the service's turn to be stopped, started or restarted.
+  func mayApplyControl(of service: ClusterService) -> Bool
 
   mutating func put(_ service: ClusterService) throws
   mutating func put(_ task: ClusterTask) throws

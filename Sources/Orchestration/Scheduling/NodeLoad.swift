@@ -125,7 +125,7 @@ struct ClusterLoad {
     guard let id = task.nodeID, let position = positions[id] else { return }
     if task.isOccupying(id) { place(task, at: position) }
     // One that is restarted where it is has failed there, too.
-    if let exit = task.status.lastExit, !task.status.state.isTerminal, exit.code != 0, exit.reason != ExitStatus.lostWithItsMachine,
+    if let exit = task.status.lastExit, !task.status.state.isTerminal, exit.code != 0, exit.isOwnFault,
       now - exit.at < Self.failureMemory
     {
       nodes[position].addFailure(of: task.serviceID)

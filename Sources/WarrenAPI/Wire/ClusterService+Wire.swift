@@ -16,6 +16,9 @@ extension ClusterService {
     awaitedJobs = wire.awaitedJobs.map {
       AwaitedJob(revision: $0.revision, job: $0.job, jobRevision: $0.jobRevision)
     }
+    control = ServiceControl(wire: wire.control)
+    appliedControl = ServiceControl(wire: wire.appliedControl)
+    pulledDigest = wire.pulledDigest
     unknown = UnknownFields(of: wire)
   }
 
@@ -39,6 +42,9 @@ extension ClusterService {
         $0.jobRevision = awaited.jobRevision
       }
     }
+    if control != ServiceControl() { message.control = control.wire }
+    if appliedControl != ServiceControl() { message.appliedControl = appliedControl.wire }
+    message.pulledDigest = pulledDigest
     message.restore(unknown)
     return message
   }

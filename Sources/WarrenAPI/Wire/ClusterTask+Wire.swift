@@ -24,6 +24,7 @@ extension ClusterTask {
     paths = wire.paths.map(VolumeBinding.init(wire:))
     awaitsVerification = wire.awaitsVerification
     if wire.hasNextImage { nextImage = ImageRequest(wire: wire.nextImage) }
+    control = ServiceControl(wire: wire.control)
     unknown = UnknownFields(of: wire)
   }
 
@@ -53,6 +54,7 @@ extension ClusterTask {
     message.paths = paths.map(\.wire)
     message.awaitsVerification = awaitsVerification
     if let nextImage { message.nextImage = nextImage.wire }
+    if control != ServiceControl() { message.control = control.wire }
     message.restore(unknown)
     return message
   }

@@ -16,6 +16,7 @@ extension Rollout {
     promotions = Int(wire.promotions)
     if wire.hasPromotedAt { promotedAt = Timestamp(wire: wire.promotedAt) }
     isPausedByFailure = wire.pausedByFailure
+    isRebalance = wire.rebalance
     unknown = UnknownFields(of: wire)
   }
 
@@ -36,6 +37,7 @@ extension Rollout {
     wire.promotions = UInt32(clamping: promotions)
     if let promotedAt { wire.promotedAt = promotedAt.wire }
     wire.pausedByFailure = isPausedByFailure
+    wire.rebalance = isRebalance
     wire.restore(unknown)
     return wire
   }

@@ -20,6 +20,8 @@ extension TaskStatus {
     isPostStartDone = wire.postStartDone
     postStartFailure = wire.postStartFailure
     warnings = wire.warnings
+    isStopped = wire.stopped
+    controlGeneration = wire.controlGeneration
     unknown = UnknownFields(of: wire)
   }
 
@@ -43,6 +45,8 @@ extension TaskStatus {
     status.postStartDone = isPostStartDone
     status.postStartFailure = postStartFailure
     status.warnings = warnings
+    status.stopped = isStopped
+    status.controlGeneration = controlGeneration
     status.restore(unknown)
     return status
   }

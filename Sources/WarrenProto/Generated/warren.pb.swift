@@ -2107,11 +2107,67 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._awaitedJobs = newValue}
   }
 
+  /// These need feature level 8.
+  package var control: Warren_V1_ServiceControl {
+    get {_storage._control ?? Warren_V1_ServiceControl()}
+    set {_uniqueStorage()._control = newValue}
+  }
+  /// Returns true if `control` has been explicitly set.
+  package var hasControl: Bool {_storage._control != nil}
+  /// Clears the value of `control`. Subsequent reads from it will return its default value.
+  package mutating func clearControl() {_uniqueStorage()._control = nil}
+
+  /// what its tasks get; it follows control in the start order
+  package var appliedControl: Warren_V1_ServiceControl {
+    get {_storage._appliedControl ?? Warren_V1_ServiceControl()}
+    set {_uniqueStorage()._appliedControl = newValue}
+  }
+  /// Returns true if `appliedControl` has been explicitly set.
+  package var hasAppliedControl: Bool {_storage._appliedControl != nil}
+  /// Clears the value of `appliedControl`. Subsequent reads from it will return its default value.
+  package mutating func clearAppliedControl() {_uniqueStorage()._appliedControl = nil}
+
+  /// what its tag meant at the last pull; the next deploy takes it
+  package var pulledDigest: String {
+    get {_storage._pulledDigest}
+    set {_uniqueStorage()._pulledDigest = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_ServiceControl: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var stopped: Bool = false
+
+  /// grows with each stop and restart
+  package var generation: UInt64 = 0
+
+  /// of that stop, in place of the service's own
+  package var grace: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_grace ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_grace = newValue}
+  }
+  /// Returns true if `grace` has been explicitly set.
+  package var hasGrace: Bool {self._grace != nil}
+  /// Clears the value of `grace`. Subsequent reads from it will return its default value.
+  package mutating func clearGrace() {self._grace = nil}
+
+  /// that stop is a SIGKILL
+  package var kill: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _grace: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// A revision of a service starts no task until this revision of the job has completed.
@@ -2271,6 +2327,12 @@ package nonisolated struct Warren_V1_Rollout: @unchecked Sendable {
   package var pausedByFailure: Bool {
     get {_storage._pausedByFailure}
     set {_uniqueStorage()._pausedByFailure = newValue}
+  }
+
+  /// it moves tasks, and changes no template
+  package var rebalance: Bool {
+    get {_storage._rebalance}
+    set {_uniqueStorage()._rebalance = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3531,6 +3593,15 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
   /// Clears the value of `nextImage`. Subsequent reads from it will return its default value.
   package mutating func clearNextImage() {_uniqueStorage()._nextImage = nil}
 
+  package var control: Warren_V1_ServiceControl {
+    get {_storage._control ?? Warren_V1_ServiceControl()}
+    set {_uniqueStorage()._control = newValue}
+  }
+  /// Returns true if `control` has been explicitly set.
+  package var hasControl: Bool {_storage._control != nil}
+  /// Clears the value of `control`. Subsequent reads from it will return its default value.
+  package mutating func clearControl() {_uniqueStorage()._control = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3730,6 +3801,18 @@ package nonisolated struct Warren_V1_TaskStatus: @unchecked Sendable {
   package var warnings: [String] {
     get {_storage._warnings}
     set {_uniqueStorage()._warnings = newValue}
+  }
+
+  /// it waits until its service is started
+  package var stopped: Bool {
+    get {_storage._stopped}
+    set {_uniqueStorage()._stopped = newValue}
+  }
+
+  /// that its container was created under
+  package var controlGeneration: UInt64 {
+    get {_storage._controlGeneration}
+    set {_uniqueStorage()._controlGeneration = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -5671,6 +5754,143 @@ package nonisolated struct Warren_V1_DeployProblem: Sendable {
   package init() {}
 }
 
+package nonisolated struct Warren_V1_ControlServicesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var services: [String] = []
+
+  package var action: Warren_V1_ControlServicesRequest.Action = .unspecified
+
+  package var grace: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_grace ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_grace = newValue}
+  }
+  /// Returns true if `grace` has been explicitly set.
+  package var hasGrace: Bool {self._grace != nil}
+  /// Clears the value of `grace`. Subsequent reads from it will return its default value.
+  package mutating func clearGrace() {self._grace = nil}
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Action: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case unspecified // = 0
+    case stop // = 1
+
+    /// also runs tasks again that have ended
+    case start // = 2
+    case restart // = 3
+
+    /// a stop by SIGKILL
+    case kill // = 4
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .unspecified
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .stop
+      case 2: self = .start
+      case 3: self = .restart
+      case 4: self = .kill
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .stop: return 1
+      case .start: return 2
+      case .restart: return 3
+      case .kill: return 4
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Warren_V1_ControlServicesRequest.Action] = [
+      .unspecified,
+      .stop,
+      .start,
+      .restart,
+      .kill,
+    ]
+
+  }
+
+  package init() {}
+
+  fileprivate var _grace: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_ControlServicesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var services: [Warren_V1_Service] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RebalanceRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var dryRun: Bool = false
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RebalanceResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var moves: [Warren_V1_TaskMove] = []
+
+  /// that are being rebalanced
+  package var services: [Warren_V1_Service] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_TaskMove: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var taskID: String = String()
+
+  package var name: String = String()
+
+  package var fromNodeID: String = String()
+
+  /// as planned; the scheduler decides when it is the task's turn
+  package var toNodeID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_GetStackRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -6735,6 +6955,9 @@ package nonisolated struct Warren_V1_PullImageRequest: Sendable {
   package var reference: String = String()
 
   package var nodeID: String = String()
+
+  /// their next deploy takes the pulled digest; needs feature level 8
+  package var forServices: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8003,6 +8226,8 @@ package nonisolated struct Warren_V1_JoinClusterResponse: Sendable {
 
   /// Of the manager that answers.
   package var version: String = String()
+
+  package var notes: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9443,7 +9668,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -9460,6 +9685,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _virtualIp: String = String()
     var _pins: Dictionary<UInt32,String> = [:]
     var _awaitedJobs: [Warren_V1_AwaitedJob] = []
+    var _control: Warren_V1_ServiceControl? = nil
+    var _appliedControl: Warren_V1_ServiceControl? = nil
+    var _pulledDigest: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9484,6 +9712,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _virtualIp = source._virtualIp
       _pins = source._pins
       _awaitedJobs = source._awaitedJobs
+      _control = source._control
+      _appliedControl = source._appliedControl
+      _pulledDigest = source._pulledDigest
     }
   }
 
@@ -9516,6 +9747,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._virtualIp) }()
         case 13: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufString>.self, value: &_storage._pins) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._awaitedJobs) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._appliedControl) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._pulledDigest) }()
         default: break
         }
       }
@@ -9570,6 +9804,15 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._awaitedJobs.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._awaitedJobs, fieldNumber: 14)
       }
+      try { if let v = _storage._control {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._appliedControl {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      if !_storage._pulledDigest.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._pulledDigest, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9593,10 +9836,62 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._virtualIp != rhs_storage._virtualIp {return false}
         if _storage._pins != rhs_storage._pins {return false}
         if _storage._awaitedJobs != rhs_storage._awaitedJobs {return false}
+        if _storage._control != rhs_storage._control {return false}
+        if _storage._appliedControl != rhs_storage._appliedControl {return false}
+        if _storage._pulledDigest != rhs_storage._pulledDigest {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ServiceControl"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stopped\0\u{1}generation\0\u{1}grace\0\u{1}kill\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.stopped) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._grace) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.kill) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.stopped != false {
+      try visitor.visitSingularBoolField(value: self.stopped, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
+    }
+    try { if let v = self._grace {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.kill != false {
+      try visitor.visitSingularBoolField(value: self.kill, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ServiceControl, rhs: Warren_V1_ServiceControl) -> Bool {
+    if lhs.stopped != rhs.stopped {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs._grace != rhs._grace {return false}
+    if lhs.kill != rhs.kill {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9688,7 +9983,7 @@ nonisolated extension Warren_V1_ServiceRevision: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Rollout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0")
 
   fileprivate class _StorageClass {
     var _kind: Warren_V1_RolloutKind = .unspecified
@@ -9707,6 +10002,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
     var _promotions: UInt32 = 0
     var _promotedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _pausedByFailure: Bool = false
+    var _rebalance: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9733,6 +10029,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       _promotions = source._promotions
       _promotedAt = source._promotedAt
       _pausedByFailure = source._pausedByFailure
+      _rebalance = source._rebalance
     }
   }
 
@@ -9767,6 +10064,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._promotions) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._promotedAt) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._pausedByFailure) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._rebalance) }()
         default: break
         }
       }
@@ -9827,6 +10125,9 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._pausedByFailure != false {
         try visitor.visitSingularBoolField(value: _storage._pausedByFailure, fieldNumber: 16)
       }
+      if _storage._rebalance != false {
+        try visitor.visitSingularBoolField(value: _storage._rebalance, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9852,6 +10153,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._promotions != rhs_storage._promotions {return false}
         if _storage._promotedAt != rhs_storage._promotedAt {return false}
         if _storage._pausedByFailure != rhs_storage._pausedByFailure {return false}
+        if _storage._rebalance != rhs_storage._rebalance {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -11606,7 +11908,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -11635,6 +11937,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _paths: [Warren_V1_VolumeBinding] = []
     var _awaitsVerification: Bool = false
     var _nextImage: Warren_V1_ImageRequest? = nil
+    var _control: Warren_V1_ServiceControl? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11671,6 +11974,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _paths = source._paths
       _awaitsVerification = source._awaitsVerification
       _nextImage = source._nextImage
+      _control = source._control
     }
   }
 
@@ -11715,6 +12019,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._paths) }()
         case 25: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsVerification) }()
         case 26: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
+        case 27: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
         default: break
         }
       }
@@ -11805,6 +12110,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._nextImage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
       } }()
+      try { if let v = _storage._control {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11840,6 +12148,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._paths != rhs_storage._paths {return false}
         if _storage._awaitsVerification != rhs_storage._awaitsVerification {return false}
         if _storage._nextImage != rhs_storage._nextImage {return false}
+        if _storage._control != rhs_storage._control {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -11944,7 +12253,7 @@ nonisolated extension Warren_V1_ImageFetch: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}state\0\u{1}message\0\u{1}since\0\u{3}container_id\0\u{1}pid\0\u{1}address\0\u{3}last_exit\0\u{3}next_attempt_at\0\u{1}health\0\u{3}image_check\0\u{1}standby\0\u{3}image_digest\0\u{3}mounted_volumes\0\u{3}anonymous_volumes\0\u{3}exposed_ports\0\u{3}next_image\0\u{3}post_start_done\0\u{3}post_start_failure\0\u{1}warnings\0\u{1}stopped\0\u{3}control_generation\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt32 = 0
@@ -11967,6 +12276,8 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
     var _postStartDone: Bool = false
     var _postStartFailure: String = String()
     var _warnings: [String] = []
+    var _stopped: Bool = false
+    var _controlGeneration: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11997,6 +12308,8 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       _postStartDone = source._postStartDone
       _postStartFailure = source._postStartFailure
       _warnings = source._warnings
+      _stopped = source._stopped
+      _controlGeneration = source._controlGeneration
     }
   }
 
@@ -12035,6 +12348,8 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         case 18: try { try decoder.decodeSingularBoolField(value: &_storage._postStartDone) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._postStartFailure) }()
         case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
+        case 21: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
+        case 22: try { try decoder.decodeSingularUInt64Field(value: &_storage._controlGeneration) }()
         default: break
         }
       }
@@ -12107,6 +12422,12 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._warnings.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 20)
       }
+      if _storage._stopped != false {
+        try visitor.visitSingularBoolField(value: _storage._stopped, fieldNumber: 21)
+      }
+      if _storage._controlGeneration != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._controlGeneration, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12136,6 +12457,8 @@ nonisolated extension Warren_V1_TaskStatus: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._postStartDone != rhs_storage._postStartDone {return false}
         if _storage._postStartFailure != rhs_storage._postStartFailure {return false}
         if _storage._warnings != rhs_storage._warnings {return false}
+        if _storage._stopped != rhs_storage._stopped {return false}
+        if _storage._controlGeneration != rhs_storage._controlGeneration {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -15469,6 +15792,204 @@ nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProto
   }
 }
 
+nonisolated extension Warren_V1_ControlServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ControlServicesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}action\0\u{1}grace\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.action) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._grace) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 1)
+    }
+    if self.action != .unspecified {
+      try visitor.visitSingularEnumField(value: self.action, fieldNumber: 2)
+    }
+    try { if let v = self._grace {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ControlServicesRequest, rhs: Warren_V1_ControlServicesRequest) -> Bool {
+    if lhs.services != rhs.services {return false}
+    if lhs.action != rhs.action {return false}
+    if lhs._grace != rhs._grace {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ControlServicesRequest.Action: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ACTION_UNSPECIFIED\0\u{1}ACTION_STOP\0\u{1}ACTION_START\0\u{1}ACTION_RESTART\0\u{1}ACTION_KILL\0")
+}
+
+nonisolated extension Warren_V1_ControlServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ControlServicesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ControlServicesResponse, rhs: Warren_V1_ControlServicesResponse) -> Bool {
+    if lhs.services != rhs.services {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RebalanceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RebalanceRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}dry_run\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RebalanceRequest, rhs: Warren_V1_RebalanceRequest) -> Bool {
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RebalanceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RebalanceResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0\u{1}services\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.moves) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.moves.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.moves, fieldNumber: 1)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RebalanceResponse, rhs: Warren_V1_RebalanceResponse) -> Bool {
+    if lhs.moves != rhs.moves {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TaskMove: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TaskMove"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}name\0\u{3}from_node_id\0\u{3}to_node_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.fromNodeID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.toNodeID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.fromNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.fromNodeID, fieldNumber: 3)
+    }
+    if !self.toNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.toNodeID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TaskMove, rhs: Warren_V1_TaskMove) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.fromNodeID != rhs.fromNodeID {return false}
+    if lhs.toNodeID != rhs.toNodeID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_GetStackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStackRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
@@ -17319,7 +17840,7 @@ nonisolated extension Warren_V1_LoadImageResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_PullImageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PullImageRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{3}node_id\0\u{3}for_services\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17329,6 +17850,7 @@ nonisolated extension Warren_V1_PullImageRequest: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.reference) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.forServices) }()
       default: break
       }
     }
@@ -17341,12 +17863,16 @@ nonisolated extension Warren_V1_PullImageRequest: SwiftProtobuf.Message, SwiftPr
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
     }
+    if !self.forServices.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.forServices, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_PullImageRequest, rhs: Warren_V1_PullImageRequest) -> Bool {
     if lhs.reference != rhs.reference {return false}
     if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.forServices != rhs.forServices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19765,7 +20291,7 @@ nonisolated extension Warren_V1_JoinManager: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_JoinClusterResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JoinClusterResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{3}issued\0\u{3}sealing_keys\0\u{1}managers\0\u{3}cluster_id\0\u{1}version\0\u{c}\u{1}\u{1}\u{c}\u{2}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{3}issued\0\u{3}sealing_keys\0\u{1}managers\0\u{3}cluster_id\0\u{1}version\0\u{2}\u{d}notes\0\u{c}\u{1}\u{1}\u{c}\u{2}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19778,6 +20304,7 @@ nonisolated extension Warren_V1_JoinClusterResponse: SwiftProtobuf.Message, Swif
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.managers) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 20: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
       default: break
       }
     }
@@ -19803,6 +20330,9 @@ nonisolated extension Warren_V1_JoinClusterResponse: SwiftProtobuf.Message, Swif
     if !self.version.isEmpty {
       try visitor.visitSingularStringField(value: self.version, fieldNumber: 7)
     }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -19812,6 +20342,7 @@ nonisolated extension Warren_V1_JoinClusterResponse: SwiftProtobuf.Message, Swif
     if lhs.managers != rhs.managers {return false}
     if lhs.clusterID != rhs.clusterID {return false}
     if lhs.version != rhs.version {return false}
+    if lhs.notes != rhs.notes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

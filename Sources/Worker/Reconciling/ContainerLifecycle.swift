@@ -54,7 +54,7 @@ struct ContainerLifecycle: Sendable {
   /// A hook that fails or hangs must not hold up an update, a drain or a shutdown.
   private func runPreStop(_ container: TaskContainer) async {
     let spec = container.task.spec.container
-    if spec.options.preStop.isEmpty { return }
+    if spec.options.preStop.isEmpty || container.task.control.kills { return }
     let limit = max(spec.stopGrace, .seconds(60))
     let failure: String?
     do { failure = try await withDeadline(limit) { try await run(spec.options.preStop, in: container) } } catch {
@@ -66,6 +66,7 @@ struct ContainerLifecycle: Sendable {
   func remove(_ container: TaskContainer) async throws {
     try await reconcilers.transition(container, to: .removing)
     try await runtime.remove(container.id)
+    if !container.task.retainsFiles { try await runtime.removeFiles(of: container.task.id) }
     try await reconcilers.release(container.id)
   }
 

@@ -35,7 +35,7 @@ package protocol ContainerRuntime: Sendable {
   func stop(_ container: TaskContainer) async throws -> ExitStatus?
   /// Removes container and snapshot; fine when part or all of it is gone.
   func remove(_ containerID: String) async throws
-  /// Removes the files that the containers of a task with `keepsFiles` have written.
+  /// Removes the files that the containers of a task have written.
   func removeFiles(of task: TaskID) async throws
   /// Removes what is kept for a task across its attempts: its logs.
   func forget(_ task: TaskID) async throws

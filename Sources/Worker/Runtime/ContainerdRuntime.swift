@@ -87,7 +87,8 @@ package struct ContainerdRuntime: ContainerRuntime {
   package func start(_ container: TaskContainer) async throws -> Int { try await containerStore.start(container.id) }
 
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? {
-    try await containerStore.stop(container.id, grace: container.task.spec.container.stopGrace)
+    let signal: Signal? = container.task.control.kills ? .kill : nil
+    return try await containerStore.stop(container.id, signal: signal, grace: container.task.spec.container.stopGrace)
   }
 
   /// Only a task's first attempt asks the registry about its tag: a restart must not change the image.
@@ -139,7 +140,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     for path in inputs.livePaths { recipe.spec.mounts = path.replacingCopy(in: recipe.spec.mounts) }
     recipe.spec.env += inputs.env
     recipe.filesOfUser = inputs.filesOfUser
-    if task.spec.container.options.keepsFiles { recipe.keptFiles = Self.keptFiles(of: task.id) }
+    recipe.keptFiles = Self.keptFiles(of: task.id)
     recipe.limits = task.spec.limits
     recipe.reservations = task.spec.reservations
     recipe.pidsLimit = task.spec.pidsLimit

@@ -101,10 +101,11 @@ package struct TaskMachine: Sendable {
   package var container: TaskContainer {
     var task = record.task
     task.status = record.status
+    if isInterrupted, let grace = task.control.grace { task.spec.container.stopGrace = grace }
     return TaskContainer(task: task, attempt: record.attempt)
   }
   var isWanted: Bool { record.task.desiredState == .running && !isForgotten }
-  private var filesRemoval: [Action] { record.task.spec.container.options.keepsFiles ? [.removeFiles] : [] }
+  private var filesRemoval: [Action] { container.task.retainsFiles ? [.removeFiles] : [] }
 
   package mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
     switch (event, phase) {
@@ -114,14 +115,17 @@ package struct TaskMachine: Sendable {
       let paths = task.paths.isEmpty || task.awaitsVerification ? record.task.paths : task.paths
       let changed =
         task.desiredState > record.task.desiredState || task.startsAfter != record.task.startsAfter
-        || task.address != record.task.address || paths != record.task.paths
+        || task.address != record.task.address || paths != record.task.paths || task.control != record.task.control
+      let escalates = phase == .stopping && task.control.kills && !record.task.control.kills
+      record.task.control = task.control
       record.task.paths = paths
       (record.task.startsAfter, record.task.address, record.task.lingers) = (task.startsAfter, task.address, task.lingers)
       record.task.desiredState = max(record.task.desiredState, task.desiredState)
       let isResealed = record.task.takeVolumeOptions(from: task)
       let led = lead(task.isStandby)
       let save: [Action] = changed || isResealed || !led.isEmpty ? [.save] : []
-      return save + led + request(task.nextImage) + unwantedIfSo(now: now)
+      let stop = escalates ? [.stop] : unwantedIfSo(now: now)
+      return save + led + request(task.nextImage) + stop
     case (.fetched(let fetch), _) where fetch.request == imageRequest:
       record.status.nextImage = fetch
       return [.report(record.status)]
@@ -136,6 +140,7 @@ package struct TaskMachine: Sendable {
     case (.progress(let message), .creating): return message == record.status.message ? [] : [report(.preparing, message, now)]
     case (.created(let made), .creating):
       guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+      if isInterrupted { return endInterruptedAttempt() }
       phase = .starting(address: made.address)
       record.startedIn = boot
       record.status.address = made.address
@@ -239,7 +244,7 @@ package struct TaskMachine: Sendable {
 
   /// When the task is no longer wanted: whatever leads to its end from here.
   private mutating func unwantedIfSo(now: Timestamp) -> [Action] {
-    guard !isWanted else { return [] }
+    guard !isWanted else { return followControl(now: now) }
     switch phase {
     case .waiting:
       return proceed(.end(.shutdown, message: ""), now: now)
@@ -256,9 +261,13 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  private mutating func create(now: Timestamp) -> [Action] {
-    phase = .creating
+  mutating func create(now: Timestamp) -> [Action] {
+    if isInterrupted { record.restarts = RestartDecider() }
     record.status.nextAttemptAt = nil
+    record.status.isStopped = record.task.control.isStopped
+    record.status.controlGeneration = record.task.control.generation
+    if record.status.isStopped { return stayStopped(now: now) }
+    phase = .creating
     return [report(.preparing, "", now), .create]
   }
 
@@ -284,6 +293,7 @@ package struct TaskMachine: Sendable {
   }
 
   mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action] {
+    if isInterrupted { return endInterruptedAttempt() }
     let decision = record.restarts.attemptEnded(outcome, ranFor: ranFor, policy: record.task.spec.restart, now: now)
     switch decision {
     case .giveUp(let state, let reason):
@@ -293,7 +303,7 @@ package struct TaskMachine: Sendable {
     }
   }
 
-  private mutating func remove(then next: Next) -> [Action] {
+  mutating func remove(then next: Next) -> [Action] {
     phase = .removing
     record.next = next
     return [.save, .remove]
@@ -308,7 +318,7 @@ package struct TaskMachine: Sendable {
       record.attempt += 1
       record.startedIn = nil
       record.status.nextAttemptAt = now + delay
-      return [.save, report(.waiting, message, now), .wait(delay)]
+      return [.save, report(.waiting, message, now), .wait(isInterrupted ? .zero : delay)]
     case .end(let state, let message):
       phase = .ended
       record.status.nextAttemptAt = nil

@@ -25,6 +25,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   /// No service starts after others here.
+  func mayApplyControl(of service: ClusterService) -> Bool { true }
   func mayStart(_ service: ClusterService) -> Bool { true }
 
   mutating func put(_ service: ClusterService) throws { try put(service, \.services, .service(service.id)) }

@@ -1,6 +1,15 @@
 import ClusterModel
 
 extension RandomModel {
+  mutating func control() -> ServiceControl {
+    var value = ServiceControl()
+    value.isStopped = bool()
+    value.generation = uint64()
+    value.grace = optional { $0.duration() }
+    value.kills = bool()
+    return value
+  }
+
   mutating func hook() -> LifecycleHook {
     var value = LifecycleHook(command: texts())
     value.user = text()

@@ -215,6 +215,9 @@ extension RandomModel {
     value.revision = uint64()
     value.deleting = bool()
     value.waitsToStart = bool()
+    value.control = control()
+    value.appliedControl = control()
+    value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
     value.awaitedJobs = list { AwaitedJob(revision: $0.uint64(), job: $0.text(), jobRevision: $0.uint64()) }
@@ -250,6 +253,7 @@ extension RandomModel {
     value.strategy = strategy()
     value.promotions = count()
     value.isPausedByFailure = bool()
+    value.isRebalance = bool()
     value.promotedAt = pick([nil, time()])
     value.lastLines = texts()
     value.endedAt = pick([nil, time()])
@@ -279,6 +283,8 @@ extension RandomModel {
     value.isPostStartDone = bool()
     value.postStartFailure = text()
     value.warnings = texts()
+    value.isStopped = bool()
+    value.controlGeneration = uint64()
     value.unknown = unknown()
     return value
   }
@@ -312,6 +318,7 @@ extension RandomModel {
     value.volumeNote = text()
     value.expandedHostname = text()
     value.lingers = bool()
+    value.control = control()
     value.nextImage = optional { $0.imageRequest() }
     value.unknown = unknown()
     return value

@@ -1,0 +1,28 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// What `service stop`, `start` and `restart` share.
+struct ControlOptions: ParsableArguments {
+  @Argument(help: "Names or ids of the services.", completion: .serviceNames) var names: [String]
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  /// - Parameter result: `stopped`.
+  func run(_ action: Warren_V1_ControlServicesRequest.Action, grace: Duration? = nil, result: String) async throws {
+    try await options.withClient { client in
+      let call = ServiceControlCall(client: client, options: options, waits: !waiting.detach)
+      let ids = Set(try await call.run(action, on: names, grace: grace).map(\.id))
+      let services = try await client.allServices(options.callOptions).filter { ids.contains($0.id) }
+      guard format.output == .table, !format.quiet else {
+        let rows = services.map(ServiceRow.init)
+        return Terminal.write(try Output.render(services, rows: rows, format: format.output, quiet: format.quiet))
+      }
+      for name in services.map(\.spec.name).sorted() {
+        Terminal.line(waiting.detach ? "\(name) is being \(result)" : "✓ Service \(result): \(name)")
+      }
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package import ClusterModel
+package import ClusterStore
+import OCI
+import Orchestration
+
+extension StoreTransaction {
+  /// - Throws: `failedPrecondition` when one of its tasks is on a worker that would ignore this.
+  package mutating func control(
+    _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, now: Timestamp
+  ) throws {
+    var service = old
+    try service.requireChangeable()
+    service.request(action, grace: grace)
+    for var task in view.tasks(ofService: service.id) where task.desiredState == .running {
+      let node = task.nodeID.flatMap(view.node)
+      if let node, node.description.featureLevel < .commands, action != .start {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(task.displayName) is on node \(node.id), whose version cannot \(action) it; nothing was changed; "
+            + "upgrade that node")
+      }
+      guard task.hasGivenUp, !service.control.isStopped else { continue }
+      // A task that has ended never runs again, so its slot gets a new one.
+      task.desiredState = .shutdown
+      task.retiredAt = now
+      try put(task)
+    }
+    if service != old { try put(service) }
+  }
+
+  /// Notes what a service's tag means now. A service that does not exist yet, or has another image, needs no note:
+  /// its next revision resolves the tag anyway.
+  package mutating func notePull(of reference: String, digest: String, for name: String) throws {
+    guard var service = view.service(named: name), let pinned = service.imageDigests[service.revision],
+      (try? ImageReference(service.spec.task.container.image)) == (try? ImageReference(reference))
+    else { return }
+    service.pulledDigest = digest == pinned ? "" : digest
+    if service != view.service(service.id) { try put(service) }
+  }
+}

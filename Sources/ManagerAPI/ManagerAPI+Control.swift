@@ -1,0 +1,35 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func controlServices(
+    request: Warren_V1_ControlServicesRequest, context: ServerContext
+  ) async throws -> Warren_V1_ControlServicesResponse {
+    let action: ServiceControl.Action =
+      switch request.action {
+      case .stop: .stop
+      case .start: .start
+      case .restart: .restart
+      case .kill: .kill
+      default: throw WarrenError(.invalidArgument, "no known action is given; use stop, start, restart or kill")
+      }
+    let grace = request.hasGrace ? Duration(wire: request.grace) : nil
+    if let grace, grace < .zero || grace > .seconds(24 * 3600) {
+      throw WarrenError(.invalidArgument, "the stop timeout is out of range; nothing was changed; use 0s to 24h")
+    }
+    try await store.update { transaction in
+      if try transaction.outcome(of: "ControlServices", requestID: request.requestID) != nil { return }
+      for name in request.services {
+        try transaction.control(try transaction.view.findService(name), action, grace: grace, now: store.now())
+      }
+      try transaction.remember("ControlServices", requestID: request.requestID, object: "")
+    }
+    let view = store.view
+    let services = try request.services.map { Self.answer(try view.findService($0), in: view, isListed: true) }
+    return .with { $0.services = services }
+  }
+}

@@ -1,0 +1,21 @@
+import ClusterModel
+import WarrenProto
+
+extension ServiceControl {
+  init(wire: Warren_V1_ServiceControl) {
+    self.init()
+    isStopped = wire.stopped
+    generation = wire.generation
+    if wire.hasGrace { grace = Duration(wire: wire.grace) }
+    kills = wire.kill
+  }
+
+  var wire: Warren_V1_ServiceControl {
+    .with {
+      $0.stopped = isStopped
+      $0.generation = generation
+      if let grace { $0.grace = grace.wire }
+      $0.kill = kills
+    }
+  }
+}
