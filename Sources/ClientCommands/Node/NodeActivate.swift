@@ -6,7 +6,7 @@ import WarrenProto
 struct NodeActivate: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "activate", abstract: "Let tasks be placed on a node again after a drain.",
-    discussion: example("warren node activate edge-3", note: "Tasks that were moved do not move back."))
+    discussion: example("warren node activate edge-3", note: "Tasks move back only with 'warren node rebalance'."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
   @OptionGroup var options: GlobalOptions

@@ -87,6 +87,11 @@ struct RolloutWait {
       case .promoted where reasons.isEmpty: return service
       case .paused:
         tellLastWords(of: service, &printer)
+        if rollout.rebalance {
+          throw WarrenError(
+            .failedPrecondition,
+            "rebalancing \(name) is paused; \(rollout.message); go on with 'warren service resume \(name)'")
+        }
         let what = rollout.kind == .rollback ? "rollback" : "update"
         throw WarrenError(
           .failedPrecondition,

@@ -67,7 +67,7 @@ struct ManagerJoining {
     try directory.keep(try directory.sealingKeys().adopting(keys))
     try directory.keep(member.credentials, sealedWith: keys)
     try directory.keep(keys)
-    for note in MembershipRules.notes(managers: member.managers.count) { console.note("Note: \(note)") }
+    for note in MembershipRules.notes(managers: member.managers.count) + member.notes { console.note("Note: \(note)") }
     logger.info("cluster.accepted", metadata: ["cluster": "\(member.cluster)", "through": "\(member.through)"])
     return member.credentials
   }

@@ -27,7 +27,9 @@ struct WorkerRole: NodeRole {
     self.logger = logger
     console = invocation.console
     membership = try await DataDirectory(invocation.dataDir).emptied {
-      try await WorkerMembership.open(invocation, managers: managers, token: token, logger: logger, join: Self.join)
+      try await WorkerMembership.open(invocation, managers: managers, token: token, logger: logger) {
+        try await Self.join($0, $1, $2, $3, console: invocation.console)
+      }
     }
     let identity = membership.credentials.identity
     logger.info(
@@ -54,10 +56,12 @@ struct WorkerRole: NodeRole {
     return parts
   }
 
-  @Sendable private static func join(
-    _ node: ClusterNode, _ managers: [String], _ token: JoinSecret, _ key: P256.Signing.PrivateKey
+  private static func join(
+    _ node: ClusterNode, _ managers: [String], _ token: JoinSecret, _ key: P256.Signing.PrivateKey, console: Console
   ) async throws -> NodeCredentials {
     let join = try ClusterJoin(managers, token: token.text, node: node, version: WarrenVersion.current, key: key, now: { .now })
-    return try await join.run().credentials
+    let member = try await join.run()
+    for note in member.notes { console.note("Note: \(note)") }
+    return member.credentials
   }
 }

@@ -74,7 +74,7 @@ extension ServicePlanner {
     // By the task itself: after many updates its revision may be forgotten.
     if let last { return Template(number: last.revision, spec: last.spec) }
     // A new slot waits for the new revision to prove itself, but not for one that is gone back to.
-    if rollout.kind == .rollback, !isHeld { return newTemplate }
+    if rollout.isRebalance || rollout.kind == .rollback && !isHeld { return newTemplate }
     return service.template(of: rollout.from).map { Template(number: rollout.from, spec: $0) } ?? newTemplate
   }
 
@@ -182,7 +182,8 @@ extension ServicePlanner {
   /// Rolls back if the policy says so, and pauses otherwise.
   mutating func failRollout(because reason: String) {
     var message = reason
-    if let rollout = service.rollout, rollout.kind == .update, service.rolloutPolicy.failureAction == .rollback {
+    let rollsBack = service.rolloutPolicy.failureAction == .rollback
+    if let rollout = service.rollout, rollout.kind == .update, !rollout.isRebalance, rollsBack {
       do { return try service.rollBack(to: rollout.from, because: reason, at: now) } catch {
         // There is nothing to go back to any more.
         message += "; \(error.message)"

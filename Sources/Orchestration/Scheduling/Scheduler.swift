@@ -146,7 +146,7 @@ package enum Scheduler {
     return best.map { .node($0.position) } ?? .wait(Unfit.explain(reasons))
   }
 
-  private static func filters(for task: ClusterTask, _ load: ClusterLoad) -> [any PlacementFilter] {
+  static func filters(for task: ClusterTask, _ load: ClusterLoad) -> [any PlacementFilter] {
     var filters: [any PlacementFilter] = []
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }

@@ -19,6 +19,8 @@ package struct ClusterJoin: Sendable {
     package var managers: [Manager]
     /// The one that took it in, as it was dialled.
     package var through: HostPort
+    /// For the person who joins it.
+    package var notes: [String] = []
 
     package var cluster: ClusterID { credentials.identity.cluster }
   }
@@ -150,7 +152,7 @@ package struct ClusterJoin: Sendable {
     }
     return Member(
       credentials: credentials, sealingKeys: answer.sealingKeys.isEmpty ? nil : try SealingKeyring(text: answer.sealingKeys),
-      managers: answer.managers.map(Manager.init), through: address)
+      managers: answer.managers.map(Manager.init), through: address, notes: answer.notes.map(SafeText.singleLine))
   }
 }
 

@@ -1,0 +1,40 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct NodeRebalance: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rebalance", abstract: "Move surplus tasks to emptier nodes.",
+    discussion: example(
+      "warren node rebalance --dry-run", "warren node rebalance",
+      note: "Tasks are replaced by their service's update policy, with the same image. None that has data moves."))
+
+  @Flag(help: "Show what would move, and change nothing.") var dryRun = false
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      let request = Warren_V1_RebalanceRequest.with {
+        $0.dryRun = dryRun
+        $0.requestID = RequestRecord.ID.random().rawValue
+      }
+      let response = try await client.call(needing: .commands) {
+        try await $0.rebalance(request, options: options.callOptions)
+      }
+      let verb = dryRun ? "would move" : "moves"
+      var lines = response.moves.map { "\($0.name) \(verb) from \($0.fromNodeID) to \($0.toNodeID)\n" }
+      if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
+      try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
+      if dryRun || waiting.detach { return }
+      let isText = format.output == .table && !format.quiet
+      let wait = ApplyWait(client: client, timeout: options.convergenceTimeout)
+      try await wait.wait(for: response.services.map(ApplyResult.init(rolling:))) {
+        if isText { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
+      }
+    }
+  }
+}

@@ -1,0 +1,26 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+package import WarrenProto
+
+extension ManagerAPI {
+  package func rebalance(
+    request: Warren_V1_RebalanceRequest, context: ServerContext
+  ) async throws -> Warren_V1_RebalanceResponse {
+    let moves = try await store.update { transaction -> [Warren_V1_TaskMove] in
+      if try transaction.outcome(of: "Rebalance", requestID: request.requestID) != nil { return [] }
+      var planned = transaction
+      let moves = try planned.rebalance(now: store.now())
+      try planned.remember("Rebalance", requestID: request.requestID, object: "")
+      if !request.dryRun, !moves.isEmpty { transaction = planned }
+      return moves
+    }
+    let view = store.view
+    let moving = view.services.filter { $0.isRolling && $0.rollout?.isRebalance == true }
+    return .with {
+      $0.moves = moves
+      $0.services = moving.map { Self.answer($0, in: view, isListed: true) }
+    }
+  }
+}

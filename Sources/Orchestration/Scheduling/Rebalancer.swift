@@ -1,0 +1,79 @@
+package import ClusterModel
+
+/// Finds the tasks that the scheduler would place on a better node today. Pure.
+package enum Rebalancer {
+  package struct Move: Sendable {
+    package let task: ClusterTask
+    package let to: NodeID
+  }
+
+  /// Keeps one call within one transaction. The next call moves the rest.
+  package static let mostMoves = 100
+
+  /// Takes from the fullest node first, so that no more tasks move than have to.
+  package static func moves(
+    services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], now: Timestamp
+  ) -> [Move] {
+    var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
+    let movable = movableServices(services, tasks)
+    var candidates = placed.indices.filter {
+      placed[$0].desiredState == .running && movable.contains(placed[$0].serviceID) && !placed[$0].isTiedToNode
+    }
+    var moves: [Move] = []
+    while moves.count < mostMoves {
+      var load = ClusterLoad(nodes: nodes)
+      for task in placed { load.add(task, now: now) }
+      let ranked = candidates.compactMap { index in load.crowding(at: placed[index]).map { (index, $0) } }
+      let fullestFirst = ranked.sorted { $1.1.lexicographicallyPrecedes($0.1) }.map(\.0)
+      guard let index = fullestFirst.first(where: { load.betterNode(for: placed[$0]) != nil }),
+        let target = load.betterNode(for: placed[index])
+      else { break }
+      moves.append(Move(task: placed[index], to: target))
+      placed[index].nodeID = target
+      candidates.removeAll { $0 == index }
+    }
+    return moves
+  }
+
+  /// Those that are at rest and wholly up, and that share no network namespace.
+  private static func movableServices(_ services: [ClusterService], _ tasks: [ClusterTask]) -> Set<ServiceID> {
+    let unsettled = Set(tasks.filter { $0.desiredState == .running && !$0.status.isUp }.map(\.serviceID))
+    let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
+    let movable = services.filter { service in
+      let spec = service.spec
+      guard !service.deleting, !service.isRolling, !service.control.isStopped else { return false }
+      guard spec.task.networkOf.isEmpty, !networkOwners.contains(spec.name.lowercased()) else { return false }
+      // A job would start over. The only container of a Compose service may have data in its own files.
+      return spec.task.followsCompose ? spec.mode.replicas != 1 : spec.task.restart.condition != .none
+    }
+    return Set(movable.map(\.id)).subtracting(unsettled)
+  }
+}
+
+extension ClusterTask {
+  /// By its data, by the node's files or devices, or because clients reach it at that node's address.
+  fileprivate var isTiedToNode: Bool {
+    let container = spec.container
+    if slot < 1 || isPinned || !volumes.isEmpty || !status.anonymousVolumes.isEmpty { return true }
+    if container.mounts.contains(where: { $0.kind != .tmpfs }) { return true }
+    return !container.devices.isEmpty || spec.network == .host || spec.ports.contains { !$0.isMesh }
+  }
+}
+
+extension ClusterLoad {
+  /// How full the task's node is without it, in the scheduler's order of importance.
+  fileprivate func crowding(at task: ClusterTask) -> [Int]? {
+    task.nodeID.flatMap(position).flatMap { preferences([$0], for: task).first }.map(Self.crowding)
+  }
+
+  fileprivate func betterNode(for task: ClusterTask) -> NodeID? {
+    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self)
+    let fitting = nodes.indices.filter { position in filters.allSatisfy { $0.check(nodes[position]) == nil } }
+    guard let own = crowding(at: task),
+      let (best, preference) = zip(fitting, preferences(fitting, for: task)).min(by: { $0.1 < $1.1 })
+    else { return nil }
+    return Self.crowding(preference).lexicographicallyPrecedes(own) ? nodes[best].node.id : nil
+  }
+
+  private static func crowding(_ value: Preference) -> [Int] { [value.ofGroup, value.ofService, value.ofAll] }
+}
