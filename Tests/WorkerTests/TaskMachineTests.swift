@@ -95,6 +95,43 @@ import Testing
     #expect(Set(machine.record.status.warnings).count == TaskStatus.mostWarnings)
   }
 
+  private func controlled(_ actions: ServiceControl.Action...) -> TaskMachine.Event {
+    var task = task()
+    var service = ClusterService(id: "s", spec: ServiceSpec(name: "web", task: task.spec))
+    for action in actions { service.request(action) }
+    task.control = service.control
+    return .assigned(task)
+  }
+
+  private var stopping: [TaskMachine.Event] {
+    [.stopped(ExitStatus(code: 0, reason: "", at: start)), .removed(), .timer]
+  }
+
+  /// The machine goes down after `step` events of the stop.
+  @Test(arguments: 0...3) func aStopLastsThroughARebootAndKeepsTheFiles(step: Int) {
+    var machine = running { $0.restart.condition = .none }
+    #expect(machine.handle(controlled(.stop), now: start).contains(.stop))
+    for event in stopping.prefix(step) { _ = machine.handle(event, now: start) }
+    machine = TaskMachine(record: machine.record, boot: BootID(rawValue: "2"))
+    let booted = [.begin(nil), .removed(), .timer].flatMap { machine.handle($0, now: start) }
+    #expect(!booted.contains(.create) && machine.record.status.isStopped && machine.container.task.retainsFiles)
+    #expect(machine.handle(controlled(.stop, .start), now: start).contains(.create))
+  }
+
+  @Test func aRestartHappensOnceWhateverThePolicy() {
+    var machine = running { $0.restart.condition = .none }
+    let events = [controlled(.restart)] + stopping + [.created(CreatedContainer(address: "")), .started(pid: 8)]
+    let actions = (events + [controlled(.restart)]).flatMap { machine.handle($0, now: start) }
+    #expect(actions.count { $0 == .stop } == 1 && machine.record.status.pid == 8)
+  }
+
+  @Test func aKillEndsTheGracePeriodOfAStop() {
+    var machine = running()
+    _ = machine.handle(controlled(.stop), now: start)
+    #expect(machine.handle(controlled(.stop, .kill), now: start).contains(.stop))
+    #expect(machine.container.task.control.kills)
+  }
+
   @Test func theUsualLife() {
     var machine = machine()
     let begun = machine.handle(.begin(nil), now: start)

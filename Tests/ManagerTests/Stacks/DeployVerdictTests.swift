@@ -94,6 +94,48 @@ import Testing
     #expect(outcome == "ok")
   }
 
+  private mutating func control(_ action: ServiceControl.Action) throws {
+    let now = cluster.now
+    for service in cluster.services { try cluster.update { try $0.control(service, action, grace: nil, now: now) } }
+    cluster.loseLeader()
+    try cluster.work()
+  }
+
+  private mutating func followControl(_ name: String) throws {
+    let control = try #require(task(name)).control
+    try report(name) {
+      $0.attempt += 1
+      $0.state = control.isStopped ? .waiting : .running
+      $0.isStopped = control.isStopped
+      $0.controlGeneration = control.generation
+    }
+  }
+
+  @Test mutating func aDependencyStopsLastAndStartsFirst() throws {
+    try add("db")
+    try addWeb(after: "db")
+    try run("db")
+    try run("web")
+    try control(.stop)
+    #expect(task("web")?.control.isStopped == true && task("db")?.control.isStopped == false)
+    try followControl("web")
+    #expect(outcome == "waits")
+    try followControl("db")
+    #expect(outcome == "ok")
+    try control(.start)
+    #expect(task("web")?.control.isStopped == true && task("db")?.control.isStopped == false)
+    try followControl("db")
+    #expect(task("web")?.control.isStopped == false)
+  }
+
+  @Test mutating func aStopIsNotConfirmedForANodeThatIsDown() throws {
+    try add("db")
+    try run("db")
+    try cluster.loseNode("n1", stored: true)
+    try control(.stop)
+    #expect(outcome == "fails")
+  }
+
   @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
     try add("db")
     try crash("db", times: 2)
