@@ -73,6 +73,10 @@ struct RPCPolicy: Sendable {
     "GetTask": RPCPolicy(.workersOwnObjects),
     "WatchTasks": RPCPolicy(.workersOwnObjects),
     "Exec": RPCPolicy(.admins, .forwardedToLeader),
+    "CopyFromTask": RPCPolicy(.admins, .forwardedToLeader),
+    "CopyToTask": RPCPolicy(.admins, .forwardedToLeader),
+    "ListProcesses": RPCPolicy(.admins, .forwardedToLeader),
+    "SignalTask": RPCPolicy(.admins, .forwardedToLeader),
 
     "LoadImage": RPCPolicy(.admins, .forwardedToLeader),
     "PullImage": RPCPolicy(.admins, .forwardedToLeader),

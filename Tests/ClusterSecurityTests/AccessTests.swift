@@ -85,6 +85,7 @@ import Testing
 
   @Test func onlyTheseAreForwardedToTheLeader() {
     let needSessions: Set = [
+      "CopyFromTask", "CopyToTask", "ListProcesses", "SignalTask",
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckSecondPort",
