@@ -114,6 +114,7 @@ let package = Package(
     // L1: one outside thing each.
     library("ChildInput", [.subprocess, .systemPackage]),
     .target(name: "CLinux"),
+    library("FileCopy", ["ClusterModel", .systemPackage]),
     library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
@@ -156,7 +157,7 @@ let package = Package(
     library("HostNetwork", ["ChildInput", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .subprocess, .systemPackage]),
     library(
       "VolumeStorage",
-      ["ChildInput", "CLinux", "ClusterModel", .asyncAlgorithms, .crypto, .subprocess, .systemPackage]),
+      ["ChildInput", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .subprocess, .systemPackage]),
     library(
       "HealthProbes", ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix]),
     library("Manifests", ["ClusterModel", "OCI", .yams], small),
@@ -199,7 +200,7 @@ let package = Package(
       "Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
-        "Listeners", "VolumeStorage", "WarrenAPI", "WarrenProto",
+        "FileCopy", "Listeners", "VolumeStorage", "WarrenAPI", "WarrenProto",
         .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
       ]),
 
@@ -225,7 +226,7 @@ let package = Package(
       "ClientCommands",
       [
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
-        "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
+        "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
         .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioCore, .protobuf, .subprocess,
         .systemPackage,
       ],
@@ -306,7 +307,7 @@ let package = Package(
         .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),
-    tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel"]),
+    tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
     tests(
       "WorkerTests", ["Worker", "ClusterModel", "DockerAPI", "HostNetwork", "TestKit", .grdb, .logging, .nioConcurrency]),
     tests(

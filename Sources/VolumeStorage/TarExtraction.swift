@@ -1,5 +1,6 @@
 import AsyncAlgorithms
 import ClusterModel
+import FileCopy
 import Subprocess
 import Synchronization
 
@@ -14,6 +15,13 @@ extension Tar {
   /// https://www.gnu.org/software/tar/manual/html_node/Integrity.html
   /// - Throws: `invalidArgument` unless the archive is whole.
   static func extract(_ archive: @escaping ArchiveSource, into directory: String) async throws -> TarScanner.Summary {
+    try await decompressing(archive, for: .volumeImport) { try await unpack($0, into: directory) }
+  }
+
+  /// Runs `body` with the plain form of an archive that may be compressed.
+  static func decompressing<Result>(
+    _ archive: @escaping ArchiveSource, for use: ArchiveUse, _ body: (@escaping ArchiveSource) async throws -> Result
+  ) async throws -> Result {
     let pieces = AsyncThrowingChannel<[UInt8], any Error>()
     return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
@@ -35,8 +43,8 @@ extension Tar {
         try await write(head)
         for try await piece in pieces { try await write(piece) }
       }
-      guard let program = decompressor(for: head) else { return try await unpack(whole, into: directory) }
-      return try await unpack(decompressed(whole, by: program), into: directory)
+      guard let program = decompressor(for: head) else { return try await body(whole) }
+      return try await body(decompressed(whole, by: program, for: use))
     }
   }
 
@@ -48,11 +56,13 @@ extension Tar {
   }
 
   /// Not left to tar, because the scanner needs the uncompressed stream.
-  private static func decompressed(_ archive: @escaping ArchiveSource, by program: String) -> ArchiveSource {
+  private static func decompressed(
+    _ archive: @escaping ArchiveSource, by program: String, for use: ArchiveUse
+  ) -> ArchiveSource {
     { write in
       try await Program.run(
         program, ["--decompress", "--stdout"], to: "unpack the archive", package: program,
-        failure: { .badArchive("is cut off or damaged (\($0))", "copy or export it again") }, input: archive,
+        failure: { use.badArchive("is cut off or damaged (\($0))", "copy or export it again") }, input: archive,
         output: write)
     }
   }

@@ -1,5 +1,6 @@
 import CLinux
 import ClusterModel
+import FileCopy
 import Foundation
 
 /// A directory that tar has just filled, on its way to become a volume's data.
@@ -79,5 +80,11 @@ struct UnpackedArchive {
 
   private static func nothingLeft(_ count: Int) -> WarrenError {
     .badArchive("has nothing left after --strip-components \(count)", "use a smaller number, or leave the option out")
+  }
+}
+
+extension WarrenError {
+  fileprivate static func badArchive(_ problem: String, _ advice: String) -> WarrenError {
+    ArchiveUse.volumeImport.badArchive(problem, advice)
   }
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import FileCopy
 import Foundation
 import Testing
 

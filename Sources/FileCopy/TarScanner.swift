@@ -1,16 +1,22 @@
-import ClusterModel
+package import ClusterModel
 
-/// Follows the headers of an uncompressed tar stream, and skips the files' contents.
+/// Splits an uncompressed tar stream into its members.
 ///
 /// GNU tar accepts an empty stream, and one that ends between two members. Only the headers tell the end marker from
 /// a file that ends in zeros. https://www.gnu.org/software/tar/manual/html_node/Standard.html
-struct TarScanner: Sendable {
+package struct TarScanner: Sendable {
   /// How the members of a whole archive are named.
-  struct Summary: Sendable {
+  package struct Summary: Sendable {
     /// The numbers of components that names have, without `.`. So 0 stands for the member `./`.
-    var depths: Set<Int> = []
+    package var depths: Set<Int> = []
     /// Every name begins with `./`.
-    var hasDotPrefix = true
+    package var hasDotPrefix = true
+  }
+
+  enum Event {
+    case member(TarMember)
+    /// Of the last member.
+    case content(ArraySlice<UInt8>)
   }
 
   private enum Part {
@@ -19,35 +25,50 @@ struct TarScanner: Sendable {
     case sparseMap(contentBytes: Int)
     case paxHeader(bytes: Int)
     case longName(bytes: Int)
+    case longLink(bytes: Int)
   }
 
   private static let blockBytes = 512
   private static let zeros = [UInt8](repeating: 0, count: blockBytes)
   private static let largestExtendedHeader = 64 << 20
   private static let otherFormats: [(name: String, magic: [UInt8], advice: String)] = [
-    ("xz", [0xfd, 0x37, 0x7a, 0x58, 0x5a, 0], "pipe it in: xz -dc FILE | warren volume import NAME -"),
-    ("bzip2", Array("BZh".utf8), "pipe it in: bzip2 -dc FILE | warren volume import NAME -"),
-    ("lz4", [0x04, 0x22, 0x4d, 0x18], "pipe it in: lz4 -dc FILE | warren volume import NAME -"),
-    ("zip", [0x50, 0x4b, 3, 4], "unzip it into DIR, then run: tar -C DIR -c . | warren volume import NAME -"),
+    ("xz", [0xfd, 0x37, 0x7a, 0x58, 0x5a, 0], "pipe it in: xz -dc FILE"),
+    ("bzip2", Array("BZh".utf8), "pipe it in: bzip2 -dc FILE"),
+    ("lz4", [0x04, 0x22, 0x4d, 0x18], "pipe it in: lz4 -dc FILE"),
+    ("zip", [0x50, 0x4b, 3, 4], "unzip it into DIR, then run: tar -C DIR -c ."),
   ]
 
+  private let use: ArchiveUse
   private var summary = Summary()
   private var part = Part.header
   /// What has come of `part`.
   private var pending: [UInt8] = []
   private var bytesToSkip = 0
+  /// How many of those are a member's content.
+  private var contentLeft = 0
+  private var events: [Event] = []
   private var hasHeader = false
   /// Since the last header.
   private var zeroBlocks = 0
   /// From extended headers, for the next member.
   private var nextName: [UInt8]?
+  private var nextLink: [UInt8]?
   private var nextSize: Int?
+  private var nextNumbers: [String: Int] = [:]
+  private var isNextSparse = false
 
-  mutating func scan(_ piece: [UInt8]) throws(WarrenError) {
+  package init(for use: ArchiveUse = .volumeImport) { self.use = use }
+
+  package mutating func scan(_ piece: [UInt8]) throws(WarrenError) { _ = try events(in: piece) }
+
+  mutating func events(in piece: [UInt8]) throws(WarrenError) -> [Event] {
     var rest = piece[...]
     while !rest.isEmpty {
       let skipped = min(bytesToSkip, rest.count)
       bytesToSkip -= skipped
+      let content = rest.prefix(contentLeft)
+      contentLeft -= content.count
+      if !content.isEmpty { events.append(.content(content)) }
       let taken = rest.dropFirst(skipped).prefix(partBytes - pending.count)
       rest = rest.dropFirst(skipped + taken.count)
       pending += taken
@@ -55,21 +76,22 @@ struct TarScanner: Sendable {
       try read(pending)
       pending.removeAll(keepingCapacity: true)
     }
+    return exchange(&events, with: [])
   }
 
   /// - Throws: `invalidArgument` unless the stream was a whole archive with at least one member.
-  func finish() throws(WarrenError) -> Summary {
+  package func finish() throws(WarrenError) -> Summary {
     if pending.contains(where: { $0 != 0 }), !hasHeader || zeroBlocks >= 2 { throw notAHeader(pending) }
-    if !hasHeader, zeroBlocks == 0 { throw .badArchive("is empty", "check the command that made it") }
-    if hasHeader, zeroBlocks < 2 { throw .badArchive("is cut off", "copy or export it again") }
-    if summary.depths.isEmpty { throw .badArchive("has no members", "check the command that made it") }
+    if !hasHeader, zeroBlocks == 0 { throw use.badArchive("is empty", "check the command that made it") }
+    if hasHeader, zeroBlocks < 2 { throw use.badArchive("is cut off", "copy or export it again") }
+    if summary.depths.isEmpty { throw use.badArchive("has no members", "check the command that made it") }
     return summary
   }
 
   private var partBytes: Int {
     switch part {
     case .header, .sparseMap: Self.blockBytes
-    case .paxHeader(let bytes), .longName(let bytes): Self.padded(bytes)
+    case .paxHeader(let bytes), .longName(let bytes), .longLink(let bytes): Self.padded(bytes)
     }
   }
 
@@ -81,6 +103,7 @@ struct TarScanner: Sendable {
       bytesToSkip = contentBytes
     case .paxHeader(let count): try readPaxRecords(bytes.prefix(count))
     case .longName(let count): nextName = Array(bytes.prefix(count).prefix { $0 != 0 })
+    case .longLink(let count): nextLink = Array(bytes.prefix(count).prefix { $0 != 0 })
     }
     part = .header
   }
@@ -95,23 +118,42 @@ struct TarScanner: Sendable {
     zeroBlocks = 0
     let type = Unicode.Scalar(block[156])
     switch type {
-    case "x", "X", "L":
-      guard size <= Self.largestExtendedHeader else { throw Self.damaged }
-      if size > 0 { part = type == "L" ? .longName(bytes: size) : .paxHeader(bytes: size) }
-    // A global header, a long link target and a label are no members.
-    case "g", "K", "V": bytesToSkip = Self.padded(size)
+    case "x", "X", "L", "K":
+      guard size <= Self.largestExtendedHeader else { throw damaged }
+      if size == 0 { return }
+      part = type == "L" ? .longName(bytes: size) : type == "K" ? .longLink(bytes: size) : .paxHeader(bytes: size)
+    // A global header and a label are no members.
+    case "g", "V": bytesToSkip = Self.padded(size)
     default:
+      var member = member(in: block)
       // Links, devices, directories and pipes have no contents, whatever their size is.
-      let contentBytes = ("1"..."6").contains(type) ? 0 : Self.padded(nextSize ?? size)
+      member.size = ("1"..."6").contains(type) ? 0 : nextSize ?? size
+      let contentBytes = Self.padded(member.size)
       if type == "S", block[482] != 0 {
         part = .sparseMap(contentBytes: contentBytes)
       } else {
         bytesToSkip = contentBytes
+        contentLeft = member.size
       }
-      addMember(nextName ?? Self.name(in: block))
+      addMember(member.name)
+      events.append(.member(member))
       nextName = nil
+      nextLink = nil
       nextSize = nil
+      nextNumbers = [:]
+      isNextSparse = false
     }
+  }
+
+  private func member(in block: [UInt8]) -> TarMember {
+    let kind = block[156] == 0 ? .file : TarMember.Kind(rawValue: block[156]) ?? .other
+    var member = TarMember(name: nextName ?? Self.name(in: block), kind: isNextSparse ? .other : kind)
+    member.link = nextLink ?? Array(block[157..<257].prefix { $0 != 0 })
+    member.mode = UInt32((Self.number(block[100..<108]) ?? 0) & 0o7777)
+    member.owner.uid = UInt32(clamping: nextNumbers["uid"] ?? Self.number(block[108..<116]) ?? 0)
+    member.owner.gid = UInt32(clamping: nextNumbers["gid"] ?? Self.number(block[116..<124]) ?? 0)
+    member.modified = nextNumbers["mtime"] ?? Self.number(block[136..<148]) ?? 0
+    return member
   }
 
   private mutating func addMember(_ name: [UInt8]) {
@@ -127,17 +169,22 @@ struct TarScanner: Sendable {
     while let first = rest.first, first != 0 {
       let digits = rest.prefix { $0 != UInt8(ascii: " ") }
       guard let length = Int(String(decoding: digits, as: UTF8.self)), length > digits.count, length <= rest.count
-      else { throw Self.damaged }
+      else { throw damaged }
       let record = rest.prefix(length).dropFirst(digits.count + 1).dropLast()
       rest = rest.dropFirst(length)
       let key = record.prefix { $0 != UInt8(ascii: "=") }
       let value = record.dropFirst(key.count + 1)
-      switch String(decoding: key, as: UTF8.self) {
+      let keyword = String(decoding: key, as: UTF8.self)
+      if keyword.hasPrefix("GNU.sparse.") { isNextSparse = true }
+      switch keyword {
       case "GNU.sparse.name": nextName = Array(value)
       case "path": nextName = nextName ?? Array(value)
+      case "linkpath": nextLink = Array(value)
+      case "uid", "gid", "mtime":
+        nextNumbers[keyword] = Int(String(decoding: value, as: UTF8.self).prefix { $0 != "." })
       case "size":
         guard let size = Int(String(decoding: value, as: UTF8.self)), (0..<1 << 62).contains(size) else {
-          throw Self.damaged
+          throw damaged
         }
         nextSize = size
       default: break
@@ -145,16 +192,17 @@ struct TarScanner: Sendable {
     }
   }
 
-  private static let damaged = WarrenError.badArchive("is damaged", "copy or export it again")
+  private var damaged: WarrenError { use.badArchive("is damaged", "copy or export it again") }
 
   private func notAHeader(_ bytes: [UInt8]) -> WarrenError {
     if hasHeader {
-      return zeroBlocks < 2 ? Self.damaged : .badArchive("has other data after its end", "check the file")
+      return zeroBlocks < 2 ? damaged : use.badArchive("has other data after its end", "check the file")
     }
     if let format = Self.otherFormats.first(where: { bytes.starts(with: $0.magic) }) {
-      return .badArchive("is in the \(format.name) format, which Warren does not read", format.advice)
+      let advice = "\(format.advice) | \(use.command)"
+      return use.badArchive("is in the \(format.name) format, which Warren does not read", advice)
     }
-    return .badArchive("is not a tar archive", "make one with: tar -C DIR -cf FILE .")
+    return use.badArchive("is not a tar archive", "make one with: tar -C DIR -cf FILE .")
   }
 
   private static func padded(_ bytes: Int) -> Int { (bytes + blockBytes - 1) / blockBytes * blockBytes }
@@ -182,11 +230,5 @@ struct TarScanner: Sendable {
     }
     let digits = field.drop { $0 == 0x20 }.prefix { $0 != 0x20 && $0 != 0 }
     return digits.allSatisfy { $0 >= 0x30 && $0 < 0x38 } ? digits.reduce(0) { $0 << 3 | Int($1 & 7) } : nil
-  }
-}
-
-extension WarrenError {
-  static func badArchive(_ problem: String, _ advice: String) -> WarrenError {
-    WarrenError(.invalidArgument, "the archive \(problem); nothing was imported; \(advice)")
   }
 }

@@ -1,0 +1,39 @@
+import Glibc
+import SystemPackage
+
+/// A new entry under a temporary name, so that a copy that fails leaves the old one as it was.
+final class StagedEntry: Sendable {
+  let directory: Inode
+  let temporary = RawPath(".warren-cp-\(UInt64.random(in: 0 ... .max))".utf8)
+  private let name: RawPath
+  private let replaces: Bool
+
+  init(_ name: RawPath, in directory: Inode) throws {
+    let old = try directory.entry(name)
+    if old?.kind == .directory { throw Errno.isDirectory }
+    if old?.kind == .other { throw Errno.notSupported }
+    // The kernel protects only the mounts of the caller's namespace. A rename would detach a container's.
+    if let old, try old.mountID() != directory.mountID() { throw Errno.resourceBusy }
+    self.directory = directory
+    self.name = name
+    replaces = old != nil
+  }
+
+  deinit { unlinkat(directory.descriptor, temporary.cString, 0) }
+
+  func createFile() throws -> Inode {
+    try Inode(openat(directory.descriptor, temporary.cString, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600))
+  }
+
+  func commit(_ file: Inode) throws {
+    // A power cut must not lose both versions.
+    if replaces { try Errno.check(fsync(file.descriptor)) }
+    // NFS reports a failed write only when a descriptor is closed.
+    try Errno.check(close(fcntl(file.descriptor, F_DUPFD_CLOEXEC, 0)))
+    try commit()
+  }
+
+  func commit() throws {
+    try Errno.check(renameat(directory.descriptor, temporary.cString, directory.descriptor, name.cString))
+  }
+}
