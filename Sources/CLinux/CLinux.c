@@ -248,3 +248,23 @@ int clinux_take_descriptor(int pid, int descriptor) {
   close(process);
   return copy;
 }
+
+static void *open_namespace_root(void *namespace) {
+  bool entered = unshare(CLONE_FS) == 0 && setns(*(int *)namespace, CLONE_NEWNS) == 0;
+  int root = entered ? open("/", O_PATH | O_CLOEXEC) : -1;
+  return (void *)(intptr_t)(root < 0 ? -errno : root);
+}
+
+int clinux_open_namespace_root(int pid) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%d/ns/mnt", pid);
+  int namespace = open(path, O_RDONLY | O_CLOEXEC);
+  if (namespace < 0) return -errno;
+  // On a thread that runs nothing else, so that no library is ever loaded from the container.
+  pthread_t thread;
+  void *result = NULL;
+  int failure = pthread_create(&thread, NULL, open_namespace_root, &namespace);
+  if (failure == 0) pthread_join(thread, &result);
+  close(namespace);
+  return failure == 0 ? (int)(intptr_t)result : -failure;
+}

@@ -1,7 +1,7 @@
 /// What a manager asks of the node a task runs on, beyond assignments: logs, exec, images, peers, usage, volumes.
 ///
 /// The worker implements it; on one node the manager calls it directly, across nodes it will go over the network.
-package protocol NodeOperations: VolumeOperations {
+package protocol NodeOperations: VolumeOperations, ContainerOperations {
   /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
   /// Runs a command in a running task. The stream ends after `.exit`.

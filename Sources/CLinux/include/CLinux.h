@@ -75,3 +75,7 @@ int clinux_drop_privileges(uint32_t id);
 
 /// A copy of another process's descriptor, by pidfd_getfd(2); -1 when that fails.
 int clinux_take_descriptor(int pid, int descriptor);
+
+/// An O_PATH descriptor for the root of a process's mount namespace. Unlike /proc/PID/root, chroot(2) does not move it.
+/// Minus errno on failure.
+int clinux_open_namespace_root(int pid);

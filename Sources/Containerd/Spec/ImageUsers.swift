@@ -56,6 +56,10 @@ struct ImageUsers {
     return Resolved(user: user, home: known.flatMap { $0.home.isEmpty ? nil : $0.home })
   }
 
+  var namesByID: [UInt32: String] {
+    Dictionary(Self.entries(passwd, isGroup: false).map { ($0.id, $0.name) }) { first, _ in first }
+  }
+
   private static func missing(_ kind: String, _ name: String, in file: String) -> WarrenError {
     WarrenError(.failedPrecondition, "the image has no \(kind) \(name) in \(file); give a number or a \(kind) that is in the image")
   }

@@ -902,6 +902,40 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .probePorts(newValue)}
   }
 
+  /// These need feature level 8. Their task is an id.
+  package var copyFrom: Warren_V1_CopyFromTaskRequest {
+    get {
+      if case .copyFrom(let v)? = request {return v}
+      return Warren_V1_CopyFromTaskRequest()
+    }
+    set {request = .copyFrom(newValue)}
+  }
+
+  /// the archive is the input
+  package var copyTo: Warren_V1_CopyDestination {
+    get {
+      if case .copyTo(let v)? = request {return v}
+      return Warren_V1_CopyDestination()
+    }
+    set {request = .copyTo(newValue)}
+  }
+
+  package var listProcesses: Warren_V1_ListProcessesRequest {
+    get {
+      if case .listProcesses(let v)? = request {return v}
+      return Warren_V1_ListProcessesRequest()
+    }
+    set {request = .listProcesses(newValue)}
+  }
+
+  package var signal: Warren_V1_SignalTaskRequest {
+    get {
+      if case .signal(let v)? = request {return v}
+      return Warren_V1_SignalTaskRequest()
+    }
+    set {request = .signal(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -942,6 +976,12 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case setSyncBase(Warren_V1_FileSync)
     /// needs feature level 7
     case probePorts(Warren_V1_PortProbes)
+    /// These need feature level 8. Their task is an id.
+    case copyFrom(Warren_V1_CopyFromTaskRequest)
+    /// the archive is the input
+    case copyTo(Warren_V1_CopyDestination)
+    case listProcesses(Warren_V1_ListProcessesRequest)
+    case signal(Warren_V1_SignalTaskRequest)
 
   }
 
@@ -1280,6 +1320,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .unreached(newValue)}
   }
 
+  package var processes: Warren_V1_ListProcessesResponse {
+    get {
+      if case .processes(let v)? = output {return v}
+      return Warren_V1_ListProcessesResponse()
+    }
+    set {output = .processes(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -1323,6 +1371,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case syncBase(Warren_V1_FileTree)
     case usage(Warren_V1_ListUsageResponse)
     case unreached(Warren_V1_PortProbes)
+    case processes(Warren_V1_ListProcessesResponse)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -2492,7 +2541,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2788,6 +2837,58 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .probePorts(v)
         }
       }()
+      case 50: try {
+        var v: Warren_V1_CopyFromTaskRequest?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .copyFrom(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .copyFrom(v)
+        }
+      }()
+      case 51: try {
+        var v: Warren_V1_CopyDestination?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .copyTo(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .copyTo(v)
+        }
+      }()
+      case 52: try {
+        var v: Warren_V1_ListProcessesRequest?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .listProcesses(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .listProcesses(v)
+        }
+      }()
+      case 53: try {
+        var v: Warren_V1_SignalTaskRequest?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .signal(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .signal(v)
+        }
+      }()
       default: break
       }
     }
@@ -2895,6 +2996,22 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .probePorts?: try {
       guard case .probePorts(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+    }()
+    case .copyFrom?: try {
+      guard case .copyFrom(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+    }()
+    case .copyTo?: try {
+      guard case .copyTo(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+    }()
+    case .listProcesses?: try {
+      guard case .listProcesses(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
+    }()
+    case .signal?: try {
+      guard case .signal(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
     }()
     default: break
     }
@@ -3230,7 +3347,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3455,6 +3572,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .unreached(v)
         }
       }()
+      case 50: try {
+        var v: Warren_V1_ListProcessesResponse?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .processes(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .processes(v)
+        }
+      }()
       default: break
       }
     }
@@ -3541,6 +3671,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .unreached?: try {
       guard case .unreached(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+    }()
+    case .processes?: try {
+      guard case .processes(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
     }()
     case nil: break
     }

@@ -4,8 +4,8 @@ import VolumeStorage
 
 /// What a manager may ask of this node beyond assignments.
 package struct WorkerOperations: NodeOperations {
-  private let agent: Agent
-  private let runtime: ContainerdRuntime
+  let agent: Agent
+  let runtime: ContainerdRuntime
   private let volumes: VolumeMounter
   private let paths: PathGuard
   private let cluster: ClusterRouting?

@@ -57,6 +57,24 @@ struct OperationServer: Sendable {
       let outputs = try await operations.exec(in: TaskID(exec.task), ExecCommand(wire: exec), input: Self.input(try await Self.first(inputs)))
       try await started(writer)
       for try await output in outputs { try await writer.write(.with { $0.exec = output.wire }) }
+    case .copyFrom(let source):
+      try await started(writer)
+      try await operations.copy(CopySource(wire: source), from: TaskID(source.task)) { piece in
+        try await writer.write(.with { $0.archive = Data(piece) })
+      }
+    case .copyTo(let destination):
+      try await started(writer)
+      let pieces = Self.archive(try await Self.first(inputs))
+      let archive: ArchiveSource = { write in for try await piece in pieces { try await write(piece) } }
+      try await operations.copy(archive, to: CopyDestination(wire: destination), in: TaskID(destination.task))
+    case .listProcesses(let request):
+      try await started(writer)
+      let task = TaskID(request.task)
+      let processes = try await operations.processes(of: task).map { $0.wire(in: task) }
+      try await writer.write(.with { $0.processes.processes = processes })
+    case .signal(let request):
+      try await started(writer)
+      try await operations.send(signal: request.signal, to: TaskID(request.task))
     case .listImages:
       try await started(writer)
       try await write(try await operations.listImages(), writer)

@@ -22,6 +22,7 @@ package final class TaskSupervisor: Sendable {
   }
 
   package let id: TaskID
+  let stopped: StoppedTaskAccess
   private let record: TaskRecord
   private let found: RuntimeContainer.State?
   private let around: Surroundings
@@ -37,6 +38,7 @@ package final class TaskSupervisor: Sendable {
     self.record = record
     self.found = found
     around = surroundings
+    stopped = StoppedTaskAccess(surroundings)
     (events, mailbox) = AsyncStream.makeStream()
     current = NIOLockedValueBox(TaskContainer(task: record.task, attempt: record.attempt).id)
   }
@@ -85,7 +87,8 @@ package final class TaskSupervisor: Sendable {
       }
       events: for await event in events {
         // What cancelled work reports is no news of the container.
-        if Task.isCancelled { break }
+        guard (try? await stopped.suspend()) != nil else { break }
+        defer { stopped.resume(with: machine, after: removal) }
         let actions = machine.handle(event, now: around.now())
         current.withLockedValue { $0 = machine.phase == .ended ? nil : machine.container.id }
         for action in actions {

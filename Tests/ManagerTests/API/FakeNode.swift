@@ -3,7 +3,7 @@ import NIOConcurrencyHelpers
 import TestKit
 
 /// A worker that runs nothing: logs, images and shells are what the test says, and what it was asked is kept.
-final class FakeNode: NodeOperations, WithoutVolumes {
+final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   struct State {
     var logs: [TaskID: [LogLine]] = [:]
     var followers: [TaskID: AsyncThrowingStream<LogLine, any Error>.Continuation] = [:]

@@ -205,7 +205,7 @@ import Worker
 }
 
 /// Logs that never end, and commands that never read nor write.
-private final class EndlessNode: NodeOperations, WithoutVolumes {
+private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContainers {
   private let count = NIOLockedValueBox(0)
   var readers: Int { count.withLockedValue { $0 } }
 

@@ -1,0 +1,42 @@
+import CLinux
+import ClusterModel
+import FoundationEssentials
+import Glibc
+package import OCI
+import SwiftProtobuf
+
+extension Containers {
+  /// Runs `body` with a descriptor of a created or running container's root, with its mounts. `body` closes it.
+  /// - Throws: also when the container ends meanwhile, because its volumes vanish from below the root then.
+  package func withRoot(of id: String, _ body: (Int32) async throws -> Void) async throws {
+    let root = clinux_open_namespace_root(try await livePID(id))
+    do {
+      // Otherwise the pid may already be another process's.
+      _ = try await livePID(id)
+    } catch {
+      if root >= 0 { close(root) }
+      throw error
+    }
+    guard root >= 0 else {
+      let reason = String(cString: strerror(-root))
+      throw WarrenError(.failedPrecondition, "cannot open the files of container \(id); \(reason); try again")
+    }
+    try await body(root)
+    _ = try await livePID(id)
+  }
+
+  /// As which the container's first process was started.
+  package func user(of id: String) async throws -> RuntimeSpec.User {
+    try JSONDecoder().decode(RuntimeSpec.self, from: try await record(id).spec.value).process.user
+  }
+
+  private func livePID(_ id: String) async throws -> Int32 {
+    // A process loses its namespace before containerd hears of its end.
+    guard let process = try await process(id), process.status != .stopped,
+      access("/proc/\(process.pid)/ns/mnt", F_OK) == 0
+    else {
+      throw WarrenError(.failedPrecondition, "container \(id) has ended; the copy may be incomplete; copy again")
+    }
+    return Int32(clamping: process.pid)
+  }
+}

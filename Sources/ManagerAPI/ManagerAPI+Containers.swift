@@ -1,0 +1,75 @@
+import ClusterModel
+import ClusterStore
+import FoundationEssentials
+package import GRPCCore
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func copyFromTask(
+    request: Warren_V1_CopyFromTaskRequest, response: RPCWriter<Warren_V1_CopyFromTaskResponse>, context: ServerContext
+  ) async throws {
+    try await onNode(of: request.task, naming: request.path, context) { node, task in
+      try await node.copy(CopySource(wire: request), from: task) { piece in
+        try await response.write(.with { $0.chunk = Data(piece) })
+      }
+    }
+  }
+
+  package func copyToTask(
+    request: RPCAsyncSequence<Warren_V1_CopyToTaskRequest, any Error>, context: ServerContext
+  ) async throws -> Warren_V1_CopyToTaskResponse {
+    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_CopyToTaskRequest, any Error>>(request.makeAsyncIterator())
+    guard case .start(let start) = try await requests.next()?.input else {
+      throw WarrenError(.invalidArgument, "the call does not begin with start; it names the destination; send it first")
+    }
+    let archive: ArchiveSource = { write in
+      while true {
+        switch try await requests.next()?.input {
+        case .chunk(let bytes): try await write(Array(bytes))
+        case .end(true): return
+        default: throw WarrenError(.invalidArgument, "the archive was cut off; the copy is incomplete; copy again")
+        }
+      }
+    }
+    try await onNode(of: start.task, naming: start.path + start.sourceName, context) { node, task in
+      try await node.copy(archive, to: CopyDestination(wire: start), in: task)
+    }
+    return Warren_V1_CopyToTaskResponse()
+  }
+
+  package func listProcesses(
+    request: Warren_V1_ListProcessesRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListProcessesResponse {
+    try await onNode(of: request.task, context) { node, task in
+      let processes = try await node.processes(of: task).map { $0.wire(in: task) }
+      return .with { $0.processes = processes }
+    }
+  }
+
+  package func signalTask(
+    request: Warren_V1_SignalTaskRequest, context: ServerContext
+  ) async throws -> Warren_V1_SignalTaskResponse {
+    try await onNode(of: request.task, naming: request.signal, context) {
+      try await $0.send(signal: request.signal, to: $1)
+    }
+    return Warren_V1_SignalTaskResponse()
+  }
+
+  /// The node checks the task's state, which it knows before the managers do.
+  /// - Parameter text: what the node is sent over its session, which too large a message would end.
+  private func onNode<Result: Sendable>(
+    of id: String, naming text: String = "", _ context: ServerContext,
+    _ body: @escaping @Sendable (any NodeOperations, TaskID) async throws -> Result
+  ) async throws -> Result {
+    if text.utf8.count > 8192 { throw WarrenError(.invalidArgument, "the path or signal is too long; check it") }
+    let task = try await currentView().findTask(id)
+    guard let nodeID = task.nodeID else {
+      throw WarrenError(
+        .failedPrecondition, "task \(task.displayName) has no node yet; see: warren task inspect \(task.id)")
+    }
+    let node = try operations(on: nodeID, for: "the container of \(task.displayName)")
+    return try await context.whileConnected { try await body(node, task.id) }
+  }
+}

@@ -1,0 +1,60 @@
+import ClusterModel
+import Containerd
+import NIOConcurrencyHelpers
+
+/// Gives a stopped task a container that is never started, so that its files have the mounts they have when it runs.
+///
+/// The container has the id of the task's next attempt. So a sweep leaves it, and recovery removes it after a crash.
+final class StoppedTaskAccess: Sendable {
+  private struct Stopped {
+    var container: TaskContainer
+    /// Of a leftover with the same id.
+    var removal: Task<Void, Never>?
+  }
+
+  private let around: TaskSupervisor.Surroundings
+  private let gate = Gate(limit: 1)
+  private let stopped = NIOLockedValueBox<Stopped?>(nil)
+
+  init(_ surroundings: TaskSupervisor.Surroundings) { around = surroundings }
+
+  /// The supervisor handles each event between this and `resume`, so a start or a removal waits for a copy.
+  func suspend() async throws { try await gate.enter() }
+
+  func resume(with machine: TaskMachine, after removal: Task<Void, Never>?) {
+    let isStopped = machine.phase == .waiting && machine.record.status.isStopped
+    stopped.withLockedValue { $0 = isStopped ? Stopped(container: machine.container, removal: removal) : nil }
+    gate.leave()
+  }
+
+  /// - Returns: false, without calling `body`, when the task is not stopped.
+  func withContainer(_ body: (_ id: String) async throws -> Void) async throws -> Bool {
+    try await gate.enter()
+    defer { gate.leave() }
+    guard let stopped = stopped.withLockedValue({ $0 }) else { return false }
+    await stopped.removal?.value
+    try await around.awaitPredecessors(stopped.container.task) { _ in }
+    do {
+      _ = try await around.lifecycle.create(ContainerRequest(stopped.container) { _ in })
+      try await body(stopped.container.id)
+    } catch {
+      try? await remove(stopped.container)
+      throw error
+    }
+    try await remove(stopped.container)
+    return true
+  }
+
+  /// Also after a cancellation. It outlasts a restart of containerd, because a leftover would fail the next start.
+  private func remove(_ container: TaskContainer) async throws {
+    var container = container
+    container.task.spec.container.options.keepsFiles = true
+    try await Task { [container, around] in
+      for _ in 0..<30 {
+        if (try? await around.lifecycle.remove(container)) != nil { return }
+        try await around.clock.sleep(for: .seconds(1))
+      }
+      try await around.lifecycle.remove(container)
+    }.value
+  }
+}

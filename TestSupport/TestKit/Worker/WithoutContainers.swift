@@ -1,0 +1,15 @@
+package import ClusterModel
+
+/// For a fake node whose tasks have no files and no processes.
+package protocol WithoutContainers: ContainerOperations {}
+
+extension WithoutContainers {
+  private var refusal: WarrenError { WarrenError(.unimplemented, "this fake node has no containers") }
+
+  package func copy(_ source: CopySource, from task: TaskID, to write: @escaping ArchiveWriter) throws { throw refusal }
+  package func copy(_ archive: @escaping ArchiveSource, to destination: CopyDestination, in task: TaskID) throws {
+    throw refusal
+  }
+  package func processes(of task: TaskID) throws -> [TaskProcess] { throw refusal }
+  package func send(signal: String, to task: TaskID) throws { throw refusal }
+}
