@@ -1,10 +1,14 @@
+import ClusterModel
 import Dispatch
 import Glibc
+import Synchronization
 
 /// Standard input as a stream of chunks. A read blocks, so it has a thread of its own; the process ends without waiting for it.
-struct StandardInput: Sendable {
+final class StandardInput: Sendable {
   /// For chunks that were read and not sent on yet: a disk is faster than the network, and all of a large file would be in memory.
   private let room = DispatchSemaphore(value: 0)
+  /// The errno that ended the chunks.
+  private let failure = Atomic<Int32>(0)
 
   init(mostChunks: Int = 8) {
     // libdispatch ends the process when a semaphore goes with less than its first value, so that is 0.
@@ -14,14 +18,53 @@ struct StandardInput: Sendable {
   /// A chunk was sent on, and another may be read.
   func sent() { room.signal() }
 
+  /// Why the chunks ended before the input did.
+  var readError: WarrenError? {
+    let code = failure.load(ordering: .relaxed)
+    if code == 0 { return nil }
+    let reason = String(cString: strerror(code))
+    return WarrenError(.failedPrecondition, "cannot read standard input; \(reason); not all of it was sent")
+  }
+
+  /// Returns only when all of the input was written.
+  func forward(_ descriptor: Int32 = 0, to write: ArchiveWriter) async throws {
+    for await chunk in chunks(of: descriptor) {
+      try await write(chunk)
+      sent()
+    }
+    try Task.checkCancellation()
+    if let readError { throw readError }
+  }
+
+  /// Whether a file or pipe has data for this process, or may get some. It reads nothing.
+  static func isRedirected(_ descriptor: Int32 = 0) -> Bool {
+    var own = stat()
+    guard fstat(descriptor, &own) == 0 else { return false }
+    let type = own.st_mode & S_IFMT
+    if type == S_IFREG { return lseek(descriptor, 0, SEEK_CUR) < own.st_size }
+    guard type == S_IFIFO else { return false }
+    var state = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    if poll(&state, 1, 0) > 0 { return state.revents & Int16(POLLIN) != 0 }
+    // The writer of a pipeline may be slow. An idle pipe that was only inherited, as under ssh or in CI, is no input.
+    var parent = stat()
+    return stat("/proc/\(getppid())/fd/0", &parent) != 0 || parent.st_ino != own.st_ino
+  }
+
   func chunks(of descriptor: Int32 = 0) -> AsyncStream<[UInt8]> {
     AsyncStream { continuation in
-      DispatchQueue(label: "stdin").async {
+      DispatchQueue(label: "stdin").async { [self] in
         while true {
           room.wait()
           let chunk = [UInt8](unsafeUninitializedCapacity: 32 << 10) { buffer, count in
             var result = read(descriptor, buffer.baseAddress, buffer.count)
-            while result < 0, errno == EINTR { result = read(descriptor, buffer.baseAddress, buffer.count) }
+            // Some parents leave a pipe non-blocking.
+            while result < 0, errno == EINTR || errno == EAGAIN {
+              var readable = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+              poll(&readable, 1, -1)
+              result = read(descriptor, buffer.baseAddress, buffer.count)
+            }
+            // nohup leaves a descriptor that cannot be read, and means no input.
+            if result < 0, errno != EBADF { failure.store(errno, ordering: .relaxed) }
             count = max(0, result)
           }
           if chunk.isEmpty { return continuation.finish() }

@@ -1,0 +1,123 @@
+import ClusterModel
+import CommandKit
+import FileCopy
+import GRPCCore
+import SwiftProtobuf
+import Synchronization
+import WarrenAPI
+import WarrenProto
+
+/// A copy from the first task of a service, or to all of them.
+struct ContainerCopy: Sendable {
+  var service: String
+  var choice = TaskChoice.any
+  /// `-a`: the container's user owns what is copied to it.
+  var archive = false
+  var followsLink = false
+  let isUpload: Bool
+  let remotePath: String
+  /// `-` for a tar archive on a standard stream.
+  let localPath: String
+
+  init(source: String, destination: String) throws(WarrenError) {
+    let remotes = [source, destination].filter(Self.isRemote)
+    guard remotes.count == 1 else {
+      throw WarrenError(
+        .invalidArgument,
+        "exactly one of source and destination must be SERVICE:PATH; begin a local path that has a colon with ./")
+    }
+    isUpload = Self.isRemote(destination)
+    service = String(remotes[0].prefix { $0 != ":" })
+    remotePath = String(remotes[0].dropFirst(service.count + 1))
+    localPath = isUpload ? source : destination
+    if service.isEmpty || remotePath.isEmpty || localPath.isEmpty {
+      throw WarrenError(.invalidArgument, "a service or path is empty; write for example: web:/data/app.db .")
+    }
+  }
+
+  private static func isRemote(_ argument: String) -> Bool {
+    !argument.hasPrefix(".") && argument.prefix { $0 != "/" }.contains(":")
+  }
+
+  func run(client: WarrenClient, options: GlobalOptions) async throws {
+    if localPath == "-", (isUpload ? Terminal.Stream.input : .output).isTerminal {
+      throw WarrenError(.invalidArgument, "- stands for a tar archive, which is not for a terminal; use a pipe")
+    }
+    try await client.require(.commands, options.callOptions)
+    for task in try targets(among: try await choice.tasks(of: service, client: client, options: options)) {
+      let remote = "\(task.displayName):\(remotePath)"
+      do {
+        try await (isUpload ? upload : download)(TaskID(task.id), client, options.streamOptions)
+      } catch let error as WarrenError where error.code == .unavailable {
+        throw WarrenError(.unavailable, "the copy of \(remote) is incomplete; \(error.message)")
+      }
+      if localPath == "-" { continue }
+      Terminal.note("✓ Copied " + (isUpload ? "\(localPath) to \(remote)" : "\(remote) to \(localPath)"))
+    }
+  }
+
+  func targets(among tasks: [Warren_V1_Task]) throws(WarrenError) -> [Warren_V1_Task] {
+    func hasFiles(_ task: Warren_V1_Task) -> Bool {
+      task.status.state == .running || task.status.state == .waiting && task.status.stopped
+    }
+    let advice = "see: warren service ps \(service)"
+    guard let first = tasks.first(where: hasFiles) else {
+      throw WarrenError(.failedPrecondition, "service \(service) has no running or stopped task; \(advice)")
+    }
+    guard isUpload else { return [first] }
+    if let other = tasks.first(where: { !hasFiles($0) && !$0.status.state.isTerminal }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "task \(other.displayName) is \(other.status.stateWords); nothing was copied; wait for it, or choose one task")
+    }
+    if localPath == "-", tasks.count(where: hasFiles) > 1 {
+      throw WarrenError(
+        .invalidArgument, "standard input can go to one task only, and \(service) has several; choose one; \(advice)")
+    }
+    return tasks.filter(hasFiles)
+  }
+
+  private func upload(to task: TaskID, _ client: WarrenClient, _ call: CallOptions) async throws {
+    let name = localPath == "-" ? nil : TreeArchiver.name(of: localPath)
+    let destination = CopyDestination(path: remotePath, sourceName: name, chownsToUser: archive)
+    let readFailure = Mutex<WarrenError?>(nil)
+    do {
+      _ = try await client.stream { stub in
+        try await stub.copyToTask(options: call) { writer in
+          try await writer.write(.with { $0.start = destination.wire(in: task) })
+          do {
+            try await readLocal { piece in try await writer.write(.with { $0.chunk = .init(piece) }) }
+            try await writer.write(.with { $0.end = true })
+          } catch let error as WarrenError { readFailure.withLock { $0 = error } }
+        }
+      }
+    } catch { throw readFailure.withLock { $0 } ?? error }
+  }
+
+  private func readLocal(_ write: ArchiveWriter) async throws {
+    if localPath == "-" { return try await StandardInput().forward(to: write) }
+    try await TreeArchiver.archive(CopySource(path: localPath, followsLink: followsLink), in: FileRoot(), to: write)
+  }
+
+  private func download(from task: TaskID, _ client: WarrenClient, _ call: CallOptions) async throws {
+    let request = CopySource(path: remotePath, followsLink: followsLink).wire(in: task)
+    let receive = { @Sendable in
+      try await client.stream { stub in
+        try await stub.copyFromTask(request, options: call) { response in
+          try await writeLocal { write in
+            for try await message in response.messages { try await write(Array(message.chunk)) }
+          }
+        }
+      }
+    }
+    if localPath == "-" { return try await receive() }
+    // So that the part of a file is removed.
+    try await untilInterrupted(with: WarrenError(.cancelled, "the copy was interrupted; it is incomplete"), receive)
+  }
+
+  private func writeLocal(_ archive: ArchiveSource) async throws {
+    if localPath == "-" { return try await BlockingExecutor.run { try await archive { try Terminal.show(bytes: $0) } } }
+    let destination = CopyDestination(path: localPath, sourceName: TreeArchiver.name(of: remotePath))
+    try await TreeExtractor.extract(archive, to: destination, in: FileRoot(), ownership: .caller)
+  }
+}

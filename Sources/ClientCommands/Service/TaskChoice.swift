@@ -1,0 +1,40 @@
+import ClusterModel
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// Which tasks of a service a command is for.
+enum TaskChoice: Sendable, Equatable {
+  case any
+  case slot(Int)
+  /// An id or its first characters.
+  case task(String)
+
+  /// In the order of their slots. Empty only for `any`.
+  func tasks(of service: String, client: WarrenClient, options: GlobalOptions) async throws -> [Warren_V1_Task] {
+    let call = options.callOptions
+    let advice = "see: warren service ps \(service)"
+    if case .task(let id) = self {
+      let task = try await client.call { try await $0.getTask(.with { $0.id = id }, options: call) }.task
+      let owner = try await client.call { try await $0.getService(.with { $0.id = service }, options: call) }.service
+      if task.serviceID == owner.id { return [task] }
+      throw WarrenError(
+        .notFound, "service \(service) has no task \(id), which is one of \(task.serviceName); \(advice)")
+    }
+    let tasks = try await client.allTasks(service: service, currentOnly: true, call).filter { !$0.hasRun }
+    guard case .slot(let slot) = self else { return tasks }
+    // During an update a slot may have two. A global service has no slots.
+    let matches = tasks.enumerated().filter { slot == ($1.slot == 0 ? $0 + 1 : Int($1.slot)) }.map(\.element)
+    if let task = matches.first(where: { $0.status.state == .running }) ?? matches.first { return [task] }
+    throw WarrenError(.notFound, "service \(service) has no replica \(slot); \(advice)")
+  }
+
+  static func running(
+    of services: [String], client: WarrenClient, options: GlobalOptions
+  ) async throws -> [Warren_V1_Task] {
+    var tasks: [Warren_V1_Task] = []
+    for service in services { tasks += try await Self.any.tasks(of: service, client: client, options: options) }
+    var seen: Set<String> = []
+    return tasks.filter { $0.status.state == .running && seen.insert($0.id).inserted }
+  }
+}
