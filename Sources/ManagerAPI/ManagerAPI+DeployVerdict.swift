@@ -13,7 +13,8 @@ extension ManagerAPI {
     let now = store.now()
     let verdict = DeployVerdict(
       of: try Set(request.serviceIds).map(view.findService).sorted { $0.spec.name < $1.spec.name }.map(\.id), in: view,
-      since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes)
+      since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes,
+      untilStarted: request.untilStarted)
     return .with {
       $0.checkedAt = now.wire
       $0.failures = verdict.failures.map(\.wire)

@@ -28,6 +28,8 @@ extension Deploy {
       }
       var service = Service(spec: spec, version: change.version, newID: newID(), position: change.position)
       for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }
+      service.recreates = change.recreate
+      service.starts = !change.noStart
       services.append(service)
     }
     localNode = request.localNodeID.isEmpty ? nil : NodeID(request.localNodeID)

@@ -38,6 +38,8 @@ package struct Deploy: Sendable {
     let newID: ServiceID
     var position = ""
     var relativeMounts: [RelativeMount] = []
+    var recreates = false
+    var starts = true
   }
 
   enum Pruning {
@@ -171,7 +173,13 @@ package struct Deploy: Sendable {
         throw WarrenError(
           .conflict, "service \(name) was deleted by someone else; read again what there is, and repeat the change")
       }
-      return try transaction.createService(id: declared.newID, spec: declared.spec).id
+      var created = try transaction.createService(id: declared.newID, spec: declared.spec)
+      if stack != nil, !declared.starts {
+        created.waitsToStart = true
+        created.request(.stop)
+        try transaction.put(created)
+      }
+      return created.id
     }
     if declared.version == 0 {
       if old.deleting { throw old.nameIsTaken }
@@ -183,7 +191,11 @@ package struct Deploy: Sendable {
     var new = try update.apply(to: old, in: &transaction, now: now)
     if stack != nil, restores == nil, !ignoredServices.contains(name.lowercased()) {
       new.takePulledImage(since: old, at: now)
-      new.request(.start)
+      if declared.recreates, new.revision == old.revision {
+        new.update(to: new.spec.task, force: true, at: now)
+        new.imageDigests[new.revision] = old.imageDigests[old.revision]
+      }
+      if declared.starts { new.request(.start) }
     }
     // The deploy as a whole was decided on what there was.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }

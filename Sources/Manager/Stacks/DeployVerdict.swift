@@ -27,17 +27,24 @@ package struct DeployVerdict {
   private let since: Timestamp
   private let now: Timestamp
   private let waitsForNodes: Bool
+  /// The services whose containers only have to have started.
+  private var onlyStarting: Set<String> = []
 
   /// - Parameters:
   ///   - since: when the wait began. The cause of an earlier failure may be gone, so its task gets another attempt.
   ///   - waitsForNodes: a task that fits no node is not a failure.
-  package init(of ids: [ServiceID], in view: StoreView, since: Timestamp, now: Timestamp, waitsForNodes: Bool) {
+  ///   - untilStarted: health and exit status matter only while another service waits for them.
+  package init(
+    of ids: [ServiceID], in view: StoreView, since: Timestamp, now: Timestamp, waitsForNodes: Bool,
+    untilStarted: Bool = false
+  ) {
     services = ids.compactMap(view.service)
     jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
     self.view = view
     self.since = since
     self.now = now
     self.waitsForNodes = waitsForNodes || view.mayMakeRoom
+    if untilStarted { onlyStarting = Set(services.map(\.spec.name)).subtracting(services.flatMap(view.blockers)) }
     for service in services { judge(service) }
   }
 
@@ -61,7 +68,7 @@ package struct DeployVerdict {
       failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
     } else if !service.isRolling, tasks.count < service.spec.mode.replicas ?? 1 {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
-    } else if !jobs.contains(name), tasks.contains(where: { $0.status.state == .complete }) {
+    } else if onlyStarting.isEmpty, !jobs.contains(name), tasks.contains(where: { $0.status.state == .complete }) {
       notes.append("\(name) has ended with status 0; 'warren service update \(name) --force' runs it again")
     }
   }
@@ -91,6 +98,7 @@ package struct DeployVerdict {
   /// When it became healthy, completed, or had run for its monitor time. Nil while it has not.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
+    if onlyStarting.contains(service.spec.name), task.hasStartedContainer, !isAway(task) { return task.meta.updatedAt }
     guard task.status.isUp, !task.awaitsPostStart, !isAway(task), !jobs.contains(service.spec.name) else { return nil }
     // A container that crashes again and again may pass its check in between.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
@@ -170,6 +178,10 @@ extension StoreView {
 }
 
 extension ClusterTask {
+  fileprivate var hasStartedContainer: Bool {
+    status.state == .running ? !awaitsPostStart : status.lastExit?.isOwnFault == true && !couldNotStart
+  }
+
   fileprivate var delayText: String {
     guard status.state == .running else {
       return "is \(status.state)" + (status.message.isEmpty ? "" : ": \(status.message)")

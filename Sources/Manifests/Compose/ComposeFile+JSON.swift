@@ -2,10 +2,11 @@ import Foundation
 
 extension ComposeFile {
   /// A Compose file that means the same. Paths stay as they were written.
-  func json() throws -> String {
+  func json(services: [String]?) throws -> String {
+    let isShown = { (entry: DocumentValue.Entry) in try services?.contains(entry.key) ?? isEnabled(entry) }
     let name = DocumentValue.Entry(key: "name", keyPlace: root.place, value: root.replaced(by: .text(project.name)))
     let sections = try root.fields().filter { $0.key != "name" && $0.key != "version" }.map { entry in
-      entry.key == "services" ? entry.with(entry.value.replaced(by: .entries(try entry.value.entries().filter(isEnabled)))) : entry
+      entry.key == "services" ? entry.with(entry.value.replaced(by: .entries(try entry.value.entries().filter(isShown)))) : entry
     }
     return try Self.json(root.replaced(by: .entries([name] + sections)))
   }

@@ -7,7 +7,7 @@ struct ComposeFile {
   let reading: ComposeReading
   /// The name that the file or the environment gives.
   private let statedName: String?
-  private let profiles: Set<String>
+  private var profiles: Set<String>
 
   private static let keys = ["services", "networks", "volumes", "secrets", "configs", "name", "version", "include", "models"]
 
@@ -36,6 +36,9 @@ struct ComposeFile {
     }
     (self.root, self.reading) = (root, reading)
     profiles = Set(reader.profiles.isEmpty ? (lookup("COMPOSE_PROFILES") ?? "").split { $0 == "," || $0 == " " }.map(String.init) : reader.profiles)
+    for name in reader.namedServices {
+      profiles.formUnion(try root.field("services")?.field(name)?.field("profiles")?.texts() ?? [])
+    }
   }
 
   private static func isProjectCharacter(_ character: Character) -> Bool {
@@ -58,13 +61,16 @@ struct ComposeFile {
         services.append(try ComposeService(entry, resources))
       } else {
         reading.set.disabledServices.append(resources.scoped(entry.key))
+        guard reading.reader.namedServices.isEmpty else { continue }
         reading.note(entry.value, "is not deployed, because none of its profiles is selected with --profile")
       }
     }
     if services.isEmpty { throw root.error("every service has a profile, and none is selected; select one with --profile") }
     let siblings = ComposeSiblings(services, allKeys: Set(all.map(\.key)))
+    let entries = Dictionary(all.map { ($0.key, $0.value) }) { $1 }
     for service in services {
       var declared = try service.declared(among: siblings, project: project)
+      declared.statedPullPolicy = try entries[service.key]?.field("pull_policy")?.text()
       declared.spec.labels.merge(reading.set.labels) { $1 }
       // A worker knows its tasks, not their services, and labels their metrics with the stack.
       declared.spec.task.container.labels.merge(reading.set.labels) { $1 }

@@ -28,6 +28,7 @@ final class ComposeResources {
     let stated = try entry?.value.field("name") ?? (external?.isMapping == true ? external?.field("name") : nil)
     let name = try stated?.text() ?? (isExternal ? key : scoped(key))
     names[kind, default: [:]][key] = name
+    reading.set.resourceKeys[kind, default: []].append(key)
     if isExternal {
       // A volume with placeholders is made on first use, and Docker's own networks are modes here.
       let isImplicit = name.contains("{{") || kind == .network && ["host", "bridge", "none"].contains(name)

@@ -4,7 +4,7 @@ import Foundation
 /// A bind mount of a Compose file whose source is a path on this machine.
 package struct RelativePath {
   /// Its service's index in the set.
-  package let service: Int
+  package var service: Int
   package let serviceName: String
   /// The source is absolute.
   package let mount: Mount

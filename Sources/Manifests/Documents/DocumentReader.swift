@@ -13,6 +13,10 @@ package struct DocumentReader {
   package var environmentFiles: [String] = []
   /// Instead of those of `COMPOSE_PROFILES`.
   package var profiles: [String] = []
+  /// Services that a command names. Their profiles are selected too.
+  package var namedServices: [String] = []
+  /// Instead of the directory of a stack's first file.
+  package var projectDirectory: String?
 
   /// Reads this process's environment and the file system.
   package static var system: DocumentReader {
@@ -55,29 +59,47 @@ package struct DocumentReader {
   }
 
   /// The same as one Compose file in JSON, merged and with its variables expanded.
-  package func mergedJSON(_ name: String?, from sources: [DocumentSource]) throws -> String {
-    try withStack(name, from: sources) { try $0.json() }
+  /// - Parameter services: the keys of those to print; nil for all.
+  package func mergedJSON(_ name: String?, from sources: [DocumentSource], services: [String]? = nil) throws -> String {
+    try withStack(name, from: sources) { try $0.json(services: services) }
+  }
+
+  package func outline(_ name: String?, from sources: [DocumentSource]) throws -> ComposeOutline {
+    try withStack(name, from: sources, ComposeOutline.init)
   }
 
   private func withStack<Result>(_ name: String?, from sources: [DocumentSource], _ body: (ComposeFile) throws -> Result) throws -> Result {
     let reading = ComposeReading(self, sources)
     return try reading.explainingErrors {
       let documents = try sources.flatMap { try $0.documents() }
-      return try body(ComposeFile(documents, directory: sources.first?.directory ?? ".", name: name, reading))
+      let directory = projectDirectory ?? sources.first?.directory ?? "."
+      return try body(ComposeFile(documents, directory: directory, name: name, reading))
     }
   }
 
   /// The files that Compose would read here: https://docs.docker.com/compose/how-tos/environment-variables/envvars/#compose_file
-  package func defaultComposeFiles() throws -> [String] {
-    let variables = try ComposeReading(self, []).scope(in: ".", environmentFiles: environmentFiles, lookup: environment).variables
-    if let list = variables.lookup("COMPOSE_FILE"), !list.isEmpty { return list.split(separator: ":").map(String.init) }
+  /// - Parameter hint: what to do when there is none.
+  package func defaultComposeFiles(hint: String = "name a file with -c") throws -> [String] {
+    if let list = try setting("COMPOSE_FILE") {
+      return list.split(separator: try setting("COMPOSE_PATH_SEPARATOR") ?? ":").map(String.init)
+    }
     let names = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
-    for depth in 0...workingDirectory.split(separator: "/").count {
-      let first = { (names: [String]) in try names.map { String(repeating: "../", count: depth) + $0 }.first { try readFile($0) != nil } }
+    let start = projectDirectory.map { $0 + "/" } ?? ""
+    for depth in 0...absolute(start).split(separator: "/").count {
+      let directory = start + String(repeating: "../", count: depth)
+      let first = { (names: [String]) in try names.map { directory + $0 }.first { try readFile($0) != nil } }
       guard let file = try first(names) else { continue }
       return [file] + [try first(names.map { $0.replacing(".y", with: ".override.y") })].compactMap(\.self)
     }
-    throw WarrenError(.invalidArgument, "there is no compose.yaml or docker-compose.yml in this directory or above it; name a file with -c")
+    let place = projectDirectory ?? "this directory"
+    throw WarrenError(.invalidArgument, "there is no compose.yaml or docker-compose.yml in \(place) or above it; \(hint)")
+  }
+
+  /// A variable of the process or of the env files; nil when it is empty.
+  package func setting(_ name: String) throws -> String? {
+    let scope = try ComposeReading(self, [])
+      .scope(in: projectDirectory ?? ".", environmentFiles: environmentFiles, lookup: environment)
+    return scope.variables.lookup(name).flatMap { $0.isEmpty ? nil : $0 }
   }
 
   /// The variables of a file as `docker run --env-file` reads it.

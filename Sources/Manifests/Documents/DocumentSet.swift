@@ -14,6 +14,8 @@ package struct DocumentSet {
   package var explicitVolumeNames: [String] = []
   package var secrets: [DeclaredSecret] = []
   package var externals: [ExternalObject] = []
+  /// The keys in the file of the networks, volumes, secrets and configs that services use.
+  package var resourceKeys: [ExternalObject.Kind: [String]] = [:]
   /// What Warren cannot do, and whose loss would change behaviour.
   package var unsupported: [DocumentError] = []
   package var warnings: [DocumentError] = []

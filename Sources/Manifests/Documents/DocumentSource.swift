@@ -5,7 +5,7 @@ package struct DocumentSource {
   /// As it was given, for messages.
   let name: String
   /// What it names is meant from there.
-  let directory: String
+  package let directory: String
   let text: String
 
   /// Without the empty ones.

@@ -1,6 +1,6 @@
 extension String {
   /// How many characters have to be inserted, removed or changed (Levenshtein).
-  func editDistance(to other: String) -> Int {
+  package func editDistance(to other: String) -> Int {
     let (left, right) = (Array(prefix(64)), Array(other.prefix(64)))
     var row = Array(0...right.count)
     for (i, character) in left.enumerated() {

@@ -1,0 +1,43 @@
+/// The names in a Compose project. Reading them needs none of the files that its services refer to.
+package struct ComposeOutline: Sendable {
+  package struct Service: Sendable {
+    package let key: String
+    package let isEnabled: Bool
+    package let profiles: [String]
+    package let containerName: String?
+    /// Whether `up` shows its log.
+    package let isAttached: Bool
+    /// The keys in `depends_on`, `links` and `network_mode`.
+    package private(set) var dependencies: [String] = []
+    /// Those of them whose restart also restarts this one.
+    package private(set) var restartsWith: [String] = []
+
+    init(_ entry: DocumentValue.Entry, isEnabled: Bool) throws {
+      let value = entry.value
+      key = entry.key
+      self.isEnabled = isEnabled
+      profiles = try value.field("profiles")?.texts() ?? []
+      containerName = try value.field("container_name")?.text()
+      isAttached = try value.field("attach")?.flag() ?? true
+      dependencies = try value.field("links")?.texts().map { String($0.prefix { $0 != ":" }) } ?? []
+      if let mode = try value.field("network_mode")?.text(), mode.hasPrefix("service:") {
+        dependencies.append(String(mode.trimmingPrefix("service:")))
+      }
+      restartsWith = dependencies
+      guard let stated = try value.field("depends_on") else { return }
+      for other in try ComposeMerge.longForm(of: stated, "depends_on").entries() {
+        dependencies.append(other.key)
+        if try other.value.field("restart")?.flag() == true { restartsWith.append(other.key) }
+      }
+    }
+  }
+
+  package let name: String
+  package let services: [Service]
+
+  init(_ file: ComposeFile) throws {
+    name = file.project.name
+    let entries = try file.root.field("services")?.entries() ?? []
+    services = try entries.map { try Service($0, isEnabled: file.isEnabled($0)) }
+  }
+}
