@@ -28,6 +28,7 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   package var appliedControl = ServiceControl()
   /// What its image's tag meant at the last pull for it, if that is not what it runs. The next deploy takes it.
   package var pulledDigest = ""
+  package var scheduleState = ScheduleState()
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {
@@ -63,6 +64,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterCompletion: [String] = []
   /// Those of `startsAfter` that only have to run, healthy or not.
   package var startsAfterStart: [String] = []
+  /// Makes it a job, which has a task only while it runs.
+  package var schedule: JobSchedule?
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {

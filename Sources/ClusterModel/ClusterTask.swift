@@ -56,6 +56,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   /// The image of its successor. A rollout lets the task run until its node has that.
   package var nextImage: ImageRequest?
   package var control = ServiceControl()
+  package var run: TaskRun?
   package var unknown = UnknownFields()
 
   package init(id: TaskID, serviceID: ServiceID, serviceName: String, slot: Int, revision: UInt64, spec: TaskSpec) {
@@ -82,7 +83,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   /// Its service's choice, or a name like the task's that fits `HOST_NAME_MAX`, 64 bytes.
   package func hostname(on node: NodeID) -> String {
     guard spec.container.hostname.isEmpty else { return expandedHostname.isEmpty ? spec.container.hostname : expandedHostname }
-    let end = slot > 0 ? "-\(slot)" : ""
+    let end = run != nil ? "-run-\(id.rawValue.prefix(6))" : slot > 0 ? "-\(slot)" : ""
     var name = String((slot > 0 ? serviceName : "\(serviceName)-\(node)").prefix(64 - end.count).map { $0 == "_" ? "-" : $0 })
     while name.last == "-" || name.last == "." { name.removeLast() }
     return name + end
@@ -90,7 +91,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
 
   /// `web.1`; for a global service's task `web.<node>`.
   package var displayName: String {
-    slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID?.rawValue ?? id.rawValue)"
+    if run != nil { return "\(serviceName).run-\(id.rawValue.prefix(6))" }
+    return slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID?.rawValue ?? id.rawValue)"
   }
 }
 

@@ -71,7 +71,7 @@ extension TaskSpec {
 
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
-    max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
+    schedule != nil ? .commands : max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
   }
 }
 

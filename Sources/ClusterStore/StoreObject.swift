@@ -114,7 +114,6 @@ extension ClusterTask: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.taskTable }
   package static func change(old: Self?, new: Self?) -> StoreChange { .task(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .task(object.wire) }
-  package var requiredFeatureLevel: FeatureLevel { spec.requiredFeatureLevel }
 
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
     view.tasksByService.move(old?.id, from: old?.serviceID, to: new?.serviceID, as: new?.id)

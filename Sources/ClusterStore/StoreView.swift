@@ -46,7 +46,12 @@ extension StoreView {
 
   package func task(_ id: TaskID) -> ClusterTask? { taskTable[id] }
   package var tasks: StoreTable<ClusterTask> { taskTable }
-  package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksByService[id].compactMap { taskTable[$0] } }
+  package func tasksAndRuns(ofService id: ServiceID) -> [ClusterTask] {
+    tasksByService[id].compactMap { taskTable[$0] }
+  }
+  /// Those of its slots.
+  package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run == nil } }
+  package func runs(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run != nil } }
   /// Every task placed on the node, whatever its state.
   package func tasks(onNode id: NodeID) -> [ClusterTask] { tasksByNode[id].compactMap { taskTable[$0] } }
 

@@ -2,7 +2,12 @@ package import WarrenProto
 
 extension Warren_V1_Task {
   /// `web.1`; for a global service's task `web.<node>`.
-  package var displayName: String { slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID.isEmpty ? id : nodeID)" }
+  package var displayName: String {
+    if hasRun { return "\(serviceName).run-\(id.prefix(6))" }
+    return slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(nodeID.isEmpty ? id : nodeID)"
+  }
+
+  package var isOneOff: Bool { hasRun && !run.job }
 }
 
 extension Warren_V1_TaskStatus {

@@ -125,6 +125,10 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     isRunning = isInStack && task.status.state == .running
     isStandby = isInStack && task.isStandby
     fixedAddress = task.spec.fixedAddresses.first
+    guard task.run != nil else { return }
+    // As a service of its own it is behind no name and no virtual IP, also on nodes that know nothing of runs.
+    service = ServiceID(task.id.rawValue)
+    if !task.spec.container.hostname.isEmpty { hostname = task.id.rawValue }
   }
 
   /// Tasks with the host's network share their node's address.

@@ -16,6 +16,7 @@ extension ServiceSpec {
     try task.validate()
     try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
     try validateFixedAddresses()
+    try validateSchedule()
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {

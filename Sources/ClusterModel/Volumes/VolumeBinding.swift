@@ -41,7 +41,9 @@ extension ClusterTask {
     // FNV-1a.
     let hash = String(target.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }, radix: 36)
     var volume = ClusterVolume(id: VolumeID("\(id)-\(hash)"), name: "\(displayName)-\(id.rawValue.prefix(6))\(hash.suffix(6))")
-    (volume.nodeID, volume.owner) = (nodeID, .init(serviceID: serviceID, serviceName: serviceName, slot: slot, target: target))
+    volume.nodeID = nodeID
+    volume.owner = .init(serviceID: serviceID, serviceName: volumeOwnerName, slot: slot, target: target)
+    if let run, isOneOff { volume.disposal = run.isRemovedAfterwards ? .delete : .trash }
     volume.usedAt = meta.createdAt
     return volume
   }

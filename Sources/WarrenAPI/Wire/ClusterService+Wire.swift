@@ -19,6 +19,7 @@ extension ClusterService {
     control = ServiceControl(wire: wire.control)
     appliedControl = ServiceControl(wire: wire.appliedControl)
     pulledDigest = wire.pulledDigest
+    scheduleState = ScheduleState(wire: wire.scheduleState)
     unknown = UnknownFields(of: wire)
   }
 
@@ -45,6 +46,7 @@ extension ClusterService {
     if control != ServiceControl() { message.control = control.wire }
     if appliedControl != ServiceControl() { message.appliedControl = appliedControl.wire }
     message.pulledDigest = pulledDigest
+    if scheduleState != ScheduleState() { message.scheduleState = scheduleState.wire }
     message.restore(unknown)
     return message
   }

@@ -25,6 +25,7 @@ extension ClusterTask {
     awaitsVerification = wire.awaitsVerification
     if wire.hasNextImage { nextImage = ImageRequest(wire: wire.nextImage) }
     control = ServiceControl(wire: wire.control)
+    if wire.hasRun { run = TaskRun(wire: wire.run) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -55,6 +56,7 @@ extension ClusterTask {
     message.awaitsVerification = awaitsVerification
     if let nextImage { message.nextImage = nextImage.wire }
     if control != ServiceControl() { message.control = control.wire }
+    if let run { message.run = run.wire }
     message.restore(unknown)
     return message
   }

@@ -20,6 +20,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
+    if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -37,6 +38,7 @@ extension ServiceSpec {
     message.startsAfter = startsAfter
     message.startsAfterCompletion = startsAfterCompletion
     message.startsAfterStart = startsAfterStart
+    if let schedule { message.schedule = schedule.wire }
     message.restore(unknown)
     return message
   }

@@ -2133,11 +2133,160 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
     set {_uniqueStorage()._pulledDigest = newValue}
   }
 
+  package var scheduleState: Warren_V1_ScheduleState {
+    get {_storage._scheduleState ?? Warren_V1_ScheduleState()}
+    set {_uniqueStorage()._scheduleState = newValue}
+  }
+  /// Returns true if `scheduleState` has been explicitly set.
+  package var hasScheduleState: Bool {_storage._scheduleState != nil}
+  /// Clears the value of `scheduleState`. Subsequent reads from it will return its default value.
+  package mutating func clearScheduleState() {_uniqueStorage()._scheduleState = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_JobSchedule: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// five fields as for cron, or a name such as @daily
+  package var expression: String = String()
+
+  /// an IANA name; empty = UTC
+  package var timeZone: String = String()
+
+  /// of each run; 0 = none
+  package var timeout: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeout = newValue}
+  }
+  /// Returns true if `timeout` has been explicitly set.
+  package var hasTimeout: Bool {self._timeout != nil}
+  /// Clears the value of `timeout`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeout() {self._timeout = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _timeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_ScheduleState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// absent while the job is stopped
+  package var nextRunAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_nextRunAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_nextRunAt = newValue}
+  }
+  /// Returns true if `nextRunAt` has been explicitly set.
+  package var hasNextRunAt: Bool {self._nextRunAt != nil}
+  /// Clears the value of `nextRunAt`. Subsequent reads from it will return its default value.
+  package mutating func clearNextRunAt() {self._nextRunAt = nil}
+
+  /// the expression and time zone that next_run_at is from
+  package var basis: String = String()
+
+  /// no earlier time is run
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  /// they contain every time that has been run
+  package var used: [Warren_V1_ScheduleState.Span] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Span: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var first: SwiftProtobuf.Google_Protobuf_Timestamp {
+      get {_first ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+      set {_first = newValue}
+    }
+    /// Returns true if `first` has been explicitly set.
+    package var hasFirst: Bool {self._first != nil}
+    /// Clears the value of `first`. Subsequent reads from it will return its default value.
+    package mutating func clearFirst() {self._first = nil}
+
+    package var last: SwiftProtobuf.Google_Protobuf_Timestamp {
+      get {_last ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+      set {_last = newValue}
+    }
+    /// Returns true if `last` has been explicitly set.
+    package var hasLast: Bool {self._last != nil}
+    /// Clears the value of `last`. Subsequent reads from it will return its default value.
+    package mutating func clearLast() {self._last = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _first: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    fileprivate var _last: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  }
+
+  package init() {}
+
+  fileprivate var _nextRunAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_TaskRun: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// a run of a scheduled job; otherwise a one-off command
+  package var job: Bool = false
+
+  /// absent if it was started by hand
+  package var scheduledAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_scheduledAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_scheduledAt = newValue}
+  }
+  /// Returns true if `scheduledAt` has been explicitly set.
+  package var hasScheduledAt: Bool {self._scheduledAt != nil}
+  /// Clears the value of `scheduledAt`. Subsequent reads from it will return its default value.
+  package mutating func clearScheduledAt() {self._scheduledAt = nil}
+
+  package var attached: Bool = false
+
+  /// it is removed once it has ended
+  package var remove: Bool = false
+
+  package var timeout: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeout = newValue}
+  }
+  /// Returns true if `timeout` has been explicitly set.
+  package var hasTimeout: Bool {self._timeout != nil}
+  /// Clears the value of `timeout`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeout() {self._timeout = nil}
+
+  package var preferredNodeID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _scheduledAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _timeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_ServiceControl: Sendable {
@@ -2422,6 +2571,16 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     get {_storage._startsAfterStart}
     set {_uniqueStorage()._startsAfterStart = newValue}
   }
+
+  /// Makes it a job, which has a task only while it runs. Needs feature level 8.
+  package var schedule: Warren_V1_JobSchedule {
+    get {_storage._schedule ?? Warren_V1_JobSchedule()}
+    set {_uniqueStorage()._schedule = newValue}
+  }
+  /// Returns true if `schedule` has been explicitly set.
+  package var hasSchedule: Bool {_storage._schedule != nil}
+  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
+  package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3601,6 +3760,16 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
   package var hasControl: Bool {_storage._control != nil}
   /// Clears the value of `control`. Subsequent reads from it will return its default value.
   package mutating func clearControl() {_uniqueStorage()._control = nil}
+
+  /// Set if it runs once and fills no slot. `slot` then only says whose data it has.
+  package var run: Warren_V1_TaskRun {
+    get {_storage._run ?? Warren_V1_TaskRun()}
+    set {_uniqueStorage()._run = newValue}
+  }
+  /// Returns true if `run` has been explicitly set.
+  package var hasRun: Bool {_storage._run != nil}
+  /// Clears the value of `run`. Subsequent reads from it will return its default value.
+  package mutating func clearRun() {_uniqueStorage()._run = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5837,6 +6006,132 @@ package nonisolated struct Warren_V1_ControlServicesResponse: Sendable {
   // methods supported on all messages.
 
   package var services: [Warren_V1_Service] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_StartRunRequest: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// id or name; with `declared`, its name
+  package var service: String {
+    get {_storage._service}
+    set {_uniqueStorage()._service = newValue}
+  }
+
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
+
+  /// The run gets the template that this deploy would give the service. Its networks, volumes, secrets and configs are
+  /// stored. A service that exists stays as it is; one that does not is stored as stopped.
+  package var declared: Warren_V1_ApplyServicesRequest {
+    get {_storage._declared ?? Warren_V1_ApplyServicesRequest()}
+    set {_uniqueStorage()._declared = newValue}
+  }
+  /// Returns true if `declared` has been explicitly set.
+  package var hasDeclared: Bool {_storage._declared != nil}
+  /// Clears the value of `declared`. Subsequent reads from it will return its default value.
+  package mutating func clearDeclared() {_uniqueStorage()._declared = nil}
+
+  /// Only entrypoint, args, env, user, working_directory, labels and mounts count.
+  package var overrides: Warren_V1_ContainerSpec {
+    get {_storage._overrides ?? Warren_V1_ContainerSpec()}
+    set {_uniqueStorage()._overrides = newValue}
+  }
+  /// Returns true if `overrides` has been explicitly set.
+  package var hasOverrides: Bool {_storage._overrides != nil}
+  /// Clears the value of `overrides`. Subsequent reads from it will return its default value.
+  package mutating func clearOverrides() {_uniqueStorage()._overrides = nil}
+
+  /// on its node
+  package var ports: [Warren_V1_PublishedPort] {
+    get {_storage._ports}
+    set {_uniqueStorage()._ports = newValue}
+  }
+
+  /// the service's ports too
+  package var servicePorts: Bool {
+    get {_storage._servicePorts}
+    set {_uniqueStorage()._servicePorts = newValue}
+  }
+
+  /// see AttachRun
+  package var attach: Bool {
+    get {_storage._attach}
+    set {_uniqueStorage()._attach = newValue}
+  }
+
+  package var tty: Bool {
+    get {_storage._tty}
+    set {_uniqueStorage()._tty = newValue}
+  }
+
+  package var remove: Bool {
+    get {_storage._remove}
+    set {_uniqueStorage()._remove = newValue}
+  }
+
+  /// as in CreateServiceRequest
+  package var localNodeID: String {
+    get {_storage._localNodeID}
+    set {_uniqueStorage()._localNodeID = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_StartRunResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var task: Warren_V1_Task {
+    get {_task ?? Warren_V1_Task()}
+    set {_task = newValue}
+  }
+  /// Returns true if `task` has been explicitly set.
+  package var hasTask: Bool {self._task != nil}
+  /// Clears the value of `task`. Subsequent reads from it will return its default value.
+  package mutating func clearTask() {self._task = nil}
+
+  package var findings: [Warren_V1_Finding] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _task: Warren_V1_Task? = nil
+}
+
+package nonisolated struct Warren_V1_EndRunRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// id or unique prefix
+  package var task: String = String()
+
+  package var remove: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_EndRunResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9873,7 +10168,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -9893,6 +10188,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _control: Warren_V1_ServiceControl? = nil
     var _appliedControl: Warren_V1_ServiceControl? = nil
     var _pulledDigest: String = String()
+    var _scheduleState: Warren_V1_ScheduleState? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9920,6 +10216,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _control = source._control
       _appliedControl = source._appliedControl
       _pulledDigest = source._pulledDigest
+      _scheduleState = source._scheduleState
     }
   }
 
@@ -9955,6 +10252,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._appliedControl) }()
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._pulledDigest) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._scheduleState) }()
         default: break
         }
       }
@@ -10018,6 +10316,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._pulledDigest.isEmpty {
         try visitor.visitSingularStringField(value: _storage._pulledDigest, fieldNumber: 17)
       }
+      try { if let v = _storage._scheduleState {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10044,10 +10345,202 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._control != rhs_storage._control {return false}
         if _storage._appliedControl != rhs_storage._appliedControl {return false}
         if _storage._pulledDigest != rhs_storage._pulledDigest {return false}
+        if _storage._scheduleState != rhs_storage._scheduleState {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".JobSchedule"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}expression\0\u{3}time_zone\0\u{1}timeout\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.expression) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.timeZone) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._timeout) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.expression.isEmpty {
+      try visitor.visitSingularStringField(value: self.expression, fieldNumber: 1)
+    }
+    if !self.timeZone.isEmpty {
+      try visitor.visitSingularStringField(value: self.timeZone, fieldNumber: 2)
+    }
+    try { if let v = self._timeout {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_JobSchedule, rhs: Warren_V1_JobSchedule) -> Bool {
+    if lhs.expression != rhs.expression {return false}
+    if lhs.timeZone != rhs.timeZone {return false}
+    if lhs._timeout != rhs._timeout {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ScheduleState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ScheduleState"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}next_run_at\0\u{1}basis\0\u{1}since\0\u{1}used\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._nextRunAt) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.basis) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.used) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._nextRunAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.basis.isEmpty {
+      try visitor.visitSingularStringField(value: self.basis, fieldNumber: 2)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.used.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.used, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ScheduleState, rhs: Warren_V1_ScheduleState) -> Bool {
+    if lhs._nextRunAt != rhs._nextRunAt {return false}
+    if lhs.basis != rhs.basis {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs.used != rhs.used {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ScheduleState.Span: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_ScheduleState.protoMessageName + ".Span"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}last\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._first) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._last) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._first {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._last {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ScheduleState.Span, rhs: Warren_V1_ScheduleState.Span) -> Bool {
+    if lhs._first != rhs._first {return false}
+    if lhs._last != rhs._last {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TaskRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TaskRun"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}scheduled_at\0\u{1}attached\0\u{1}remove\0\u{1}timeout\0\u{3}preferred_node_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._scheduledAt) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.attached) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._timeout) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.preferredNodeID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.job != false {
+      try visitor.visitSingularBoolField(value: self.job, fieldNumber: 1)
+    }
+    try { if let v = self._scheduledAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.attached != false {
+      try visitor.visitSingularBoolField(value: self.attached, fieldNumber: 3)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 4)
+    }
+    try { if let v = self._timeout {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.preferredNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.preferredNodeID, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TaskRun, rhs: Warren_V1_TaskRun) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs._scheduledAt != rhs._scheduledAt {return false}
+    if lhs.attached != rhs.attached {return false}
+    if lhs.remove != rhs.remove {return false}
+    if lhs._timeout != rhs._timeout {return false}
+    if lhs.preferredNodeID != rhs.preferredNodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10370,7 +10863,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -10382,6 +10875,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _startsAfter: [String] = []
     var _startsAfterCompletion: [String] = []
     var _startsAfterStart: [String] = []
+    var _schedule: Warren_V1_JobSchedule? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10401,6 +10895,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _startsAfter = source._startsAfter
       _startsAfterCompletion = source._startsAfterCompletion
       _startsAfterStart = source._startsAfterStart
+      _schedule = source._schedule
     }
   }
 
@@ -10453,6 +10948,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfter) }()
         case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterCompletion) }()
         case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
         default: break
         }
       }
@@ -10500,6 +10996,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._startsAfterStart.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._startsAfterStart, fieldNumber: 10)
       }
+      try { if let v = _storage._schedule {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10518,6 +11017,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._startsAfter != rhs_storage._startsAfter {return false}
         if _storage._startsAfterCompletion != rhs_storage._startsAfterCompletion {return false}
         if _storage._startsAfterStart != rhs_storage._startsAfterStart {return false}
+        if _storage._schedule != rhs_storage._schedule {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -12113,7 +12613,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -12143,6 +12643,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _awaitsVerification: Bool = false
     var _nextImage: Warren_V1_ImageRequest? = nil
     var _control: Warren_V1_ServiceControl? = nil
+    var _run: Warren_V1_TaskRun? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -12180,6 +12681,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _awaitsVerification = source._awaitsVerification
       _nextImage = source._nextImage
       _control = source._control
+      _run = source._run
     }
   }
 
@@ -12225,6 +12727,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 25: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsVerification) }()
         case 26: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
+        case 28: try { try decoder.decodeSingularMessageField(value: &_storage._run) }()
         default: break
         }
       }
@@ -12318,6 +12821,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._control {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
       } }()
+      try { if let v = _storage._run {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12354,6 +12860,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._awaitsVerification != rhs_storage._awaitsVerification {return false}
         if _storage._nextImage != rhs_storage._nextImage {return false}
         if _storage._control != rhs_storage._control {return false}
+        if _storage._run != rhs_storage._run {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -16075,6 +16582,232 @@ nonisolated extension Warren_V1_ControlServicesResponse: SwiftProtobuf.Message, 
 
   package static func ==(lhs: Warren_V1_ControlServicesResponse, rhs: Warren_V1_ControlServicesResponse) -> Bool {
     if lhs.services != rhs.services {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartRunRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRunRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}request_id\0\u{1}declared\0\u{1}overrides\0\u{1}ports\0\u{3}service_ports\0\u{1}attach\0\u{1}tty\0\u{1}remove\0\u{3}local_node_id\0")
+
+  fileprivate class _StorageClass {
+    var _service: String = String()
+    var _requestID: String = String()
+    var _declared: Warren_V1_ApplyServicesRequest? = nil
+    var _overrides: Warren_V1_ContainerSpec? = nil
+    var _ports: [Warren_V1_PublishedPort] = []
+    var _servicePorts: Bool = false
+    var _attach: Bool = false
+    var _tty: Bool = false
+    var _remove: Bool = false
+    var _localNodeID: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _service = source._service
+      _requestID = source._requestID
+      _declared = source._declared
+      _overrides = source._overrides
+      _ports = source._ports
+      _servicePorts = source._servicePorts
+      _attach = source._attach
+      _tty = source._tty
+      _remove = source._remove
+      _localNodeID = source._localNodeID
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._service) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._declared) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._overrides) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._ports) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._servicePorts) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._attach) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._tty) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._remove) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._service.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._service, fieldNumber: 1)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
+      }
+      try { if let v = _storage._declared {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._overrides {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._ports.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ports, fieldNumber: 5)
+      }
+      if _storage._servicePorts != false {
+        try visitor.visitSingularBoolField(value: _storage._servicePorts, fieldNumber: 6)
+      }
+      if _storage._attach != false {
+        try visitor.visitSingularBoolField(value: _storage._attach, fieldNumber: 7)
+      }
+      if _storage._tty != false {
+        try visitor.visitSingularBoolField(value: _storage._tty, fieldNumber: 8)
+      }
+      if _storage._remove != false {
+        try visitor.visitSingularBoolField(value: _storage._remove, fieldNumber: 9)
+      }
+      if !_storage._localNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._localNodeID, fieldNumber: 10)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartRunRequest, rhs: Warren_V1_StartRunRequest) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._service != rhs_storage._service {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._declared != rhs_storage._declared {return false}
+        if _storage._overrides != rhs_storage._overrides {return false}
+        if _storage._ports != rhs_storage._ports {return false}
+        if _storage._servicePorts != rhs_storage._servicePorts {return false}
+        if _storage._attach != rhs_storage._attach {return false}
+        if _storage._tty != rhs_storage._tty {return false}
+        if _storage._remove != rhs_storage._remove {return false}
+        if _storage._localNodeID != rhs_storage._localNodeID {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartRunResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRunResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}findings\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._task) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._task {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartRunResponse, rhs: Warren_V1_StartRunResponse) -> Bool {
+    if lhs._task != rhs._task {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_EndRunRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EndRunRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}remove\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.task.isEmpty {
+      try visitor.visitSingularStringField(value: self.task, fieldNumber: 1)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_EndRunRequest, rhs: Warren_V1_EndRunRequest) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.remove != rhs.remove {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_EndRunResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EndRunResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_EndRunResponse, rhs: Warren_V1_EndRunResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -209,6 +209,7 @@ extension RandomModel {
     spec.startsAfter = texts()
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
+    spec.schedule = optional { $0.schedule() }
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()
@@ -217,6 +218,7 @@ extension RandomModel {
     value.waitsToStart = bool()
     value.control = control()
     value.appliedControl = control()
+    value.scheduleState = scheduleState()
     value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }
@@ -318,6 +320,7 @@ extension RandomModel {
     value.volumeNote = text()
     value.expandedHostname = text()
     value.lingers = bool()
+    value.run = optional { $0.run() }
     value.control = control()
     value.nextImage = optional { $0.imageRequest() }
     value.unknown = unknown()

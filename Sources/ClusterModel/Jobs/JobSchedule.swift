@@ -1,0 +1,33 @@
+/// When a job runs.
+package struct JobSchedule: Hashable, Sendable {
+  /// See `CronExpression`.
+  package var expression: String
+  /// An IANA name; empty means UTC.
+  package var timeZone = ""
+  /// Of each run, from the start of its process; zero means none.
+  package var timeout = Duration.zero
+
+  package init(_ expression: String) { self.expression = expression }
+}
+
+extension ServiceSpec {
+  /// The managers check the time zone, because theirs is the database that counts.
+  func validateSchedule() throws(WarrenError) {
+    guard let schedule else { return }
+    _ = try CronExpression(schedule.expression)
+    if schedule.timeout < .zero || schedule.timeout > .seconds(8760 * 3600) {
+      throw .invalid("the job timeout is not valid", "it is out of range", "use 0s for none, or at most 8760h")
+    }
+    try validateModeOfJob()
+    if !task.ports.isEmpty {
+      throw .invalid("job \(name) cannot publish ports", "its runs get no traffic", "leave the ports out")
+    }
+  }
+
+  package func validateModeOfJob() throws(WarrenError) {
+    guard schedule != nil, mode.replicas.map({ $0 > 1 }) ?? true else { return }
+    throw .invalid(
+      "job \(name) cannot be global or have several replicas", "a schedule starts one task at a time",
+      "use one replica")
+  }
+}

@@ -1,0 +1,25 @@
+import ClusterModel
+import WarrenProto
+
+extension TaskRun {
+  init(wire: Warren_V1_TaskRun) {
+    self.init()
+    isJob = wire.job
+    if wire.hasScheduledAt { scheduledAt = Timestamp(wire: wire.scheduledAt) }
+    isAttached = wire.attached
+    isRemovedAfterwards = wire.remove
+    timeout = Duration(wire: wire.timeout)
+    if !wire.preferredNodeID.isEmpty { preferredNode = NodeID(wire.preferredNodeID) }
+  }
+
+  var wire: Warren_V1_TaskRun {
+    .with {
+      $0.job = isJob
+      if let scheduledAt { $0.scheduledAt = scheduledAt.wire }
+      $0.attached = isAttached
+      $0.remove = isRemovedAfterwards
+      if timeout != .zero { $0.timeout = timeout.wire }
+      $0.preferredNodeID = preferredNode?.rawValue ?? ""
+    }
+  }
+}
