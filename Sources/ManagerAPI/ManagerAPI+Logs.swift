@@ -24,7 +24,7 @@ extension ManagerAPI {
         return try await send(task, query, to: response)
       }
       let service = try view.findService(request.service)
-      let tasks = Self.readable(view.tasks(ofService: service.id)).sorted { $0.listingKey < $1.listingKey }
+      let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted { $0.listingKey < $1.listingKey }
       _ = consume view
       let history = try await sendHistory(of: tasks, query, to: response)
       // That the log of one that is to run is missing is said after what there is.
@@ -152,6 +152,6 @@ extension ManagerAPI {
 }
 
 extension ClusterTask {
-  /// Whether its container has been started at least once.
-  fileprivate var mayHaveLogs: Bool { nodeID != nil && (status.state >= .running || status.attempt > 0) }
+  /// Whether its container has been started at least once. The output of a one-off command is not its service's.
+  fileprivate var mayHaveLogs: Bool { !isOneOff && nodeID != nil && (status.state >= .running || status.attempt > 0) }
 }

@@ -10,13 +10,20 @@ extension ManagerAPI {
     if let own, !request.nodeID.isEmpty, request.nodeID != own.rawValue { throw Self.notOwn("tasks of node \(request.nodeID)", own) }
     if let own, !request.service.isEmpty { throw Self.notOwn("tasks of a service", own) }
     let view = try await currentView()
-    var tasks = request.service.isEmpty ? Array(view.tasks) : view.tasks(ofService: try view.findService(request.service).id)
+    let service = request.service.isEmpty ? nil : try view.findService(request.service).id
+    var tasks = service.map(view.tasksAndRuns) ?? Array(view.tasks)
     if let own { tasks.removeAll { $0.nodeID != own } }
     if !request.nodeID.isEmpty {
       let node = try view.findNode(request.nodeID)
       tasks.removeAll { $0.nodeID != node.id }
     }
-    if request.currentOnly { tasks.removeAll { $0.desiredState != .running } }
+    if request.currentOnly {
+      // The last runs of a job are its present state.
+      let isJobs = { (task: ClusterTask) in
+        task.run?.isJob == true && view.service(task.serviceID)?.spec.schedule != nil
+      }
+      tasks.removeAll { $0.desiredState != .running && !(request.nodeID.isEmpty && isJobs($0)) }
+    }
     let (page, next) = try Pager(request.page).page(tasks, by: \.listingKey, wire: \.answer)
     return .with {
       $0.tasks = page
@@ -48,7 +55,7 @@ extension ManagerAPI {
       let service = request.service.isEmpty ? nil : try view.findService(request.service).id
       let isSeen: @Sendable (ClusterTask) -> Bool = { own == nil || $0.nodeID == own }
       do {
-        let tasks = service.map { view.tasks(ofService: $0) } ?? Array(view.tasks)
+        let tasks = service.map { view.tasksAndRuns(ofService: $0) } ?? Array(view.tasks)
         _ = consume view
         for task in tasks.filter(isSeen).sorted(by: { $0.listingKey < $1.listingKey }) { try await response.write(.init(.updated, task)) }
       }

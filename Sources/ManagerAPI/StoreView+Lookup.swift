@@ -34,7 +34,7 @@ extension StoreView {
     let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
     let desired: Int =
       switch service.spec.mode {
-      case _ where service.deleting: 0
+      case _ where service.deleting || service.spec.schedule != nil: 0
       case .replicated(let replicas): replicas
       case .global: Set(wanted.map(\.nodeID)).count
       }

@@ -3,7 +3,8 @@ package import ClusterStore
 
 extension StoreView {
   package var catalogRecords: [CatalogRecord] {
-    nodes.map(CatalogRecord.init) + networks.map(CatalogRecord.init) + services.map(CatalogRecord.init) + tasks.map(CatalogRecord.init)
+    nodes.map(CatalogRecord.init) + networks.map(CatalogRecord.init) + services.map(CatalogRecord.init)
+      + tasks.filter { $0.run == nil }.map(CatalogRecord.init)
   }
 
   /// Only a node with a task that uses the Docker API gets the catalog.
@@ -18,6 +19,8 @@ extension StoreView {
       case .node(let old, let new): records = [old, new, (new ?? old).flatMap { node($0.id) }].map { $0.map(CatalogRecord.init) }
       case .network(let old, let new): records = [old, new, (new ?? old).flatMap { networks[$0.id] }].map { $0.map(CatalogRecord.init) }
       case .service(let old, let new): records = [old, new, (new ?? old).flatMap { service($0.id) }].map { $0.map(CatalogRecord.init) }
+      // A proxy would send requests to it.
+      case .task(let old, let new) where (new ?? old)?.run != nil: continue
       case .task(let old, let new): records = [old, new, (new ?? old).flatMap { task($0.id) }].map { $0.map(CatalogRecord.init) }
       case .cluster, .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .operation, .request: continue
       }
@@ -28,6 +31,7 @@ extension StoreView {
 
   /// Whether a proxy may still send to a task that is to stop, and has another to send to instead. Proxies choose services by label.
   func lingers(_ task: ClusterTask) -> Bool {
+    if task.run != nil { return false }
     guard task.desiredState != .running, task.status.isServing, let labels = service(task.serviceID)?.spec.labels,
       labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
       tasks(ofService: task.serviceID).contains(where: { $0.desiredState == .running && $0.status.isServing })

@@ -17,7 +17,7 @@ struct NodeState: Equatable {
 
   init(of node: NodeID, in view: StoreView) {
     let level = view.node(node)?.description.featureLevel ?? .base
-    tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.spec.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
+    tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
     for binding in tasks.filter({ !$0.status.state.isTerminal }).flatMap(\.sealedVolumes) where level >= .dataRecords {
       guard let volume = view.volume(binding.volumeID) else { continue }
       secrets[binding.credentialsID] = SecretGrant(isMemoryOnly: false, sealed: volume.options.sealed)

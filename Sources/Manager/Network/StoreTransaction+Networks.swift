@@ -70,7 +70,7 @@ extension StoreView {
     var users: [String: [String]] = [:]
     for service in services {
       let previous = service.isRolling ? service.rollout.flatMap { service.template(of: $0.from) } : nil
-      let live = tasks(ofService: service.id).filter { !$0.status.state.isTerminal }.map(\.spec)
+      let live = tasksAndRuns(ofService: service.id).filter { !$0.status.state.isTerminal }.map(\.spec)
       let templates = [service.spec.task] + [previous].compactMap(\.self) + live
       for name in Set(templates.flatMap { $0.memberships.map(\.name) }) { users[name, default: []].append(service.spec.name) }
     }

@@ -12,6 +12,7 @@ extension StoreTransaction: ReconcilerTransaction {
   package func mayDelete(_ service: ClusterService) -> Bool { !view.hasDependantsToStop(service) }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
+  package func runs(ofService id: ServiceID) -> [ClusterTask] { view.runs(ofService: id) }
   package func mayStart(_ service: ClusterService) -> Bool { view.blockers(of: service).isEmpty }
   package func mayApplyControl(of service: ClusterService) -> Bool { view.mayApplyControl(of: service) }
 }

@@ -20,7 +20,8 @@ extension StoreView {
 
   /// The tasks whose nodes have still to stop, start or restart them.
   func tasksBehindControl(of service: ClusterService) -> [ClusterTask] {
-    tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.follows(service.control) }
+    tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && $0.desiredState != .running }
+      .filter { $0.isPlaced && !$0.status.follows(service.control) }
       .filter { $0.desiredState == .running || service.control.isStopped }
       .filter { $0.nodeID.flatMap(node).map { $0.description.featureLevel >= .commands } ?? false }
   }

@@ -32,6 +32,7 @@ extension StoreView {
     let jobs = service.spec.startsAfterCompletion
     return service.spec.startsAfter.compactMap { name in
       guard let other = self.service(named: name), !other.deleting else { return nil }
+      if other.isDormant, !jobs.contains(name) { return nil }
       if jobs.contains(name) ? hasCompleted(other) : isReady(other, for: service, as: name) { return nil }
       // Two changes at the same moment can make a ring that neither of them could see: nobody waits in it.
       return StartOrder.path(from: other.spec.name, to: service.spec.name, waiters) == nil ? other : nil
@@ -56,6 +57,7 @@ extension StoreView {
   /// Whether each of its slots has a task that `counts`.
   func hasStarted(_ service: ClusterService, counts: (ClusterTask) -> Bool) -> Bool {
     if service.waitsToStart { return false }
+    if service.spec.schedule != nil { return true }
     let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
     switch service.spec.mode {
     case .replicated(let replicas):
@@ -70,6 +72,8 @@ extension StoreView {
 
   /// Every task of its present revision has ended well.
   func hasCompleted(_ service: ClusterService) -> Bool {
+    // Nothing waits for a scheduled job, whose next run may be a month away.
+    if service.spec.schedule != nil { return true }
     let done = tasks(ofService: service.id).filter { $0.desiredState == .running && $0.revision == service.revision }
     return !service.waitsToStart && done.count >= service.spec.mode.replicas ?? 1 && done.allSatisfy { $0.status.state == .complete }
   }

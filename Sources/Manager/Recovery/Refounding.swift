@@ -87,6 +87,7 @@ package struct Refounding: Sendable, Equatable {
     cluster.meta.version = view.index
     view.set(cluster)
     endOperations(in: &view)
+    forgetDueRuns(in: &view)
     // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
       guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty else { continue }
@@ -108,6 +109,16 @@ package struct Refounding: Sendable, Equatable {
       }
     }
     return view
+  }
+
+  /// What was still to run in this state may have run since.
+  private func forgetDueRuns(in view: inout StoreView) {
+    for task in view.tasks where task.run != nil && task.status.state <= .assigned { view.remove(task) }
+    for var service in view.services where service.scheduleState.nextRunAt != nil {
+      service.scheduleState.nextRunAt = nil
+      service.meta.version = view.index
+      view.set(service)
+    }
   }
 
   /// The disks may be newer than this state: a directory that an operation would delete may be the only copy by now.

@@ -38,7 +38,7 @@ extension StoreView {
 
   /// The templates of other revisions whose tasks are still meant to run.
   private func liveTemplates(of service: ClusterService) -> [TaskSpec] {
-    tasks(ofService: service.id)
+    tasksAndRuns(ofService: service.id)
       .filter { $0.revision != service.revision && $0.desiredState == .running && !$0.status.state.isTerminal }.map(\.spec)
   }
 }

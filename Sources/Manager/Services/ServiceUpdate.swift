@@ -73,6 +73,7 @@ package struct ServiceUpdate: Sendable {
         throw WarrenError(.failedPrecondition, "service \(name) cannot be scaled; it is global, one task on every node; add or remove nodes")
       }
       new.spec.mode = .replicated(replicas: replicas)
+      try new.spec.validateModeOfJob()
     case .spec(var spec):
       if spec.name.lowercased() != name.lowercased() {
         throw WarrenError(.invalidArgument, "service \(name) cannot be renamed to \(spec.name); tasks carry the name; create a new service instead")

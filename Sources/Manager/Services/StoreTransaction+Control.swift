@@ -25,6 +25,7 @@ extension StoreTransaction {
       task.retiredAt = now
       try put(task)
     }
+    if action != .start { try stopJobRuns(of: service, now: now) }
     if service != old { try put(service) }
   }
 

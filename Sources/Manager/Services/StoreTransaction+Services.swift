@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import OCI
+import Orchestration
 
 extension StoreTransaction {
   /// Stores a new service, with its addresses, ports and the current versions of its secrets.
@@ -28,6 +29,7 @@ extension ServiceSpec {
   /// Of the image only the syntax is checked: whether it exists is found out by the worker that pulls it.
   package func validate() throws(WarrenError) {
     try validate(checkingImage: Self.checkImage)
+    if let schedule { _ = try Timetable(schedule) }
   }
 
   package static func checkImage(_ text: String) throws(WarrenError) {

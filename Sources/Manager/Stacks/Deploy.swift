@@ -74,9 +74,12 @@ package struct Deploy: Sendable {
     view.pathsToSurvey(for: services.map(\.spec))?.union(resources.volumes.compactMap(\.hostPath))
   }
 
+  func localWorker(in view: StoreView) -> NodeID? {
+    localNode.flatMap(view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+  }
+
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
-    let local = localNode.flatMap(transaction.view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
-    var plan = DataPlan(survey: context.survey, localNode: local, now: context.now)
+    var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
       if !service.spec.task.container.mounts.isEmpty { try transaction.adoptData(of: service.id) }
@@ -204,7 +207,7 @@ package struct Deploy: Sendable {
   }
 
   /// A stack and a named project replace only their own services.
-  private static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
+  static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
     if old.stack != new.stack {
       throw WarrenError(
         .alreadyExists,

@@ -64,6 +64,9 @@ package struct DeployVerdict {
       judgeControl(of: service)
     } else if service.waitsToStart || service.rollout?.state == .running {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
+    } else if service.spec.schedule != nil {
+      // It is deployed once it waits for its time.
+      return
     } else if tasks.isEmpty, service.spec.mode == .global, !waitsForNodes, isPastGrace(service.meta) {
       failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
     } else if !service.isRolling, tasks.count < service.spec.mode.replicas ?? 1 {

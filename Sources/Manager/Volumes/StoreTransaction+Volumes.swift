@@ -28,6 +28,8 @@ extension StoreTransaction {
 
   mutating func discard(_ volume: ClusterVolume, now: Timestamp) throws {
     try remove(volume)
+    // Those of one-off commands would crowd out the names that matter, and no service would take them.
+    if volume.disposal != nil, volume.owner?.isRenewed == false { return }
     try noteDiscard(of: volume, now: now)
   }
 

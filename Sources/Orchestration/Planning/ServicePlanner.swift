@@ -46,6 +46,8 @@ package struct ServicePlanner {
     for task in tasks where task.desiredState != .running { planner.retire(task, as: task.desiredState) }
     if service.deleting {
       for task in tasks { planner.retire(task, as: .remove) }
+    } else if service.spec.schedule != nil {
+      planner.planJob()
     } else {
       switch service.spec.mode {
       case .replicated(let replicas): planner.planReplicated(replicas)
@@ -58,9 +60,17 @@ package struct ServicePlanner {
     return planner.result()
   }
 
+  /// A scheduled job has no slots, so a rollout has nothing to replace: the next run has the new template.
+  private mutating func planJob() {
+    for task in tasks.values { retire(task, as: .remove) }
+    guard service.isRolling, !isHeld else { return }
+    service.rollout?.state = .completed
+    service.rollout?.endedAt = now
+  }
+
   /// A moment that has yet to come was noted by a clock that was ahead, another leader's or this one's before it was set back. What is counted
   /// from it would wait until then, which may be hours: it counts from now. What was before the rollout stays before it.
-  private mutating func bringBackWhatIsAhead() {
+  mutating func bringBackWhatIsAhead() {
     let begun = service.rollout?.startedAt ?? .epoch
     func isAhead(_ moment: Timestamp?) -> Bool { moment.map { $0 > now } ?? false }
     for (id, task) in tasks {
@@ -75,7 +85,7 @@ package struct ServicePlanner {
     if isAhead(begun) { service.rollout?.startedAt = now }
   }
 
-  private func result() -> ServicePlan {
+  func result() -> ServicePlan {
     ServicePlan(
       puts: tasks.values.filter { before[$0.id] != $0 }.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) },
       removals: before.values.filter { tasks[$0.id] == nil }.sorted { $0.id < $1.id },
@@ -161,7 +171,7 @@ package struct ServicePlanner {
     tasks[task.id] = task
   }
 
-  private mutating func trimHistory(_ members: [ClusterTask]) {
+  mutating func trimHistory(_ members: [ClusterTask]) {
     let ended = members.filter { $0.desiredState == .shutdown && $0.status.state.isTerminal }
     for task in ended.sorted(by: Self.isRetiredLater).dropFirst(Self.historyLimit) { tasks[task.id] = nil }
   }

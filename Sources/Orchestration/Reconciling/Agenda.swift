@@ -76,6 +76,7 @@ package struct Agenda {
     if ended || takesOver || isWatched || hasResolved || (old != nil && old?.desiredState != new?.desiredState) { services.insert(task.serviceID) }
     // Only what is looked at, so that no report wakes them for nothing.
     if !waiting.isEmpty, old?.standing != new?.standing { services.formUnion(waiting) }
+    if old == nil, task.run != nil { services.insert(task.serviceID) }
     if ended { placement = true }
     if let new, old == nil, new.status.state == .pending { placement = true }
   }
@@ -102,6 +103,8 @@ package struct Agenda {
 }
 
 extension ClusterService {
+  /// Stopped before its first start, as one is that was stored only for a run.
+  package var isDormant: Bool { waitsToStart && control.isStopped }
   package var mayWaitForOthers: Bool {
     waitsToStart || awaitsJobs || isUpdatingAfterJobs || isUpdatingInOrder || control != appliedControl
   }

@@ -32,20 +32,13 @@ package struct Reconciler {
     var placement = placement
     let nodes = NodeDirectory(transaction.nodes)
     for id in services {
-      // What it waits for wakes it, see `Agenda`.
-      guard var service = transaction.service(id), case let isHeld = !transaction.mayStart(service), !isHeld || !service.waitsToStart,
-        !service.deleting || transaction.mayDelete(service)
-      else {
+      guard let service = transaction.service(id), !service.deleting || transaction.mayDelete(service) else {
         outcome.done[id] = .some(nil)
         continue
       }
-      let begins = service.waitsToStart || !isHeld && service.awaitsJobs
-      service.waitsToStart = false
-      if begins { service.setAwaitedJobs([]) }
-      let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
-      if applies { service.appliedControl = service.control }
-      var plan = ServicePlanner.plan(service: service, tasks: transaction.tasks(ofService: id), nodes: nodes, isHeld: isHeld, now: now, newID: newID)
-      if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
+      let isHeld = !transaction.mayStart(service)
+      var plan = planSlots(of: service, isHeld: isHeld, nodes, in: transaction)
+      addRuns(of: plan.service ?? service, isHeld: isHeld, nodes, in: transaction, to: &plan)
       let saved = transaction
       do {
         let complete = try apply(plan, of: service, to: &transaction, &budget)
@@ -62,21 +55,56 @@ package struct Reconciler {
     return outcome
   }
 
+  private func planSlots(
+    of service: ClusterService, isHeld: Bool, _ nodes: NodeDirectory, in transaction: some ReconcilerTransaction
+  ) -> ServicePlan {
+    // What it waits for wakes it, see `Agenda`.
+    if service.waitsToStart && isHeld || service.isDormant && !service.deleting { return ServicePlan() }
+    var service = service
+    let begins = service.waitsToStart || !isHeld && service.awaitsJobs
+    service.waitsToStart = false
+    if begins { service.setAwaitedJobs([]) }
+    let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
+    if applies { service.appliedControl = service.control }
+    let tasks = transaction.tasks(ofService: service.id)
+    var plan = ServicePlanner.plan(service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, now: now, newID: newID)
+    if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
+    return plan
+  }
+
+  private func addRuns(
+    of service: ClusterService, isHeld: Bool, _ nodes: NodeDirectory, in transaction: some ReconcilerTransaction,
+    to plan: inout ServicePlan
+  ) {
+    let runs = transaction.runs(ofService: service.id)
+    if runs.isEmpty, service.spec.schedule == nil, service.scheduleState == ScheduleState() { return }
+    // A service that has just become a job may still have a task that stops.
+    let isHeld = isHeld || service.appliedControl.isStopped || !transaction.tasks(ofService: service.id).isEmpty
+    let more = RunPlanner.plan(service: service, runs: runs, nodes: nodes, isHeld: isHeld, now: now, newID: newID)
+    plan.puts += more.puts
+    plan.removals += more.removals
+    plan.service = more.service ?? plan.service
+    plan.removesService = plan.removesService && more.removesService
+    plan.wakeAt = [plan.wakeAt, more.wakeAt].compactMap(\.self).min()
+  }
+
   /// False when the budget ended first. The rest is planned anew then.
   private func apply(
     _ plan: ServicePlan, of service: ClusterService, to transaction: inout some ReconcilerTransaction, _ budget: inout TransactionBudget
   ) throws -> Bool {
     if plan.isEmpty { return true }
     // First: what follows from a rollout's step must not be stored without it.
-    if let changed = plan.service {
-      guard budget.take(changed) else { return false }
-      try transaction.put(changed)
-    }
+    // Nor must a job's time be used up without its run.
+    let newRun = plan.puts.first { $0.run != nil && $0.meta.version == 0 }
+    guard budget.take(newRun, volumes: [], service: plan.service) else { return false }
+    if let changed = plan.service { try transaction.put(changed) }
+    if let newRun { try transaction.put(newRun) }
     for task in plan.removals {
-      guard budget.takeRemoval() else { return false }
+      // The run that it replaces goes in the same transaction.
+      guard budget.takeRemoval() || newRun != nil && task.run != nil else { return false }
       try transaction.remove(task)
     }
-    for task in plan.puts {
+    for task in plan.puts where task.id != newRun?.id {
       guard budget.take(task) else { return false }
       try transaction.put(task)
     }
@@ -97,7 +125,8 @@ package struct Reconciler {
     var paid: Set<ServiceID> = []
     for task in placement.changed {
       let volumes = placement.volumes[task.id] ?? []
-      let pinning = task.spec.pinsSlots && task.slot > 0 && task.isPlaced ? transaction.service(task.serviceID) : nil
+      var pinning = task.spec.pinsSlots && task.slot > 0 && task.isPlaced ? transaction.service(task.serviceID) : nil
+      if task.isOneOff, pinning?.spec.task.pinsSlots == false || pinning?.pins[task.slot] != nil { pinning = nil }
       // A task made in this transaction is already paid for.
       let unpaid = pinning.flatMap { paid.insert($0.id).inserted ? $0 : nil }
       guard budget.take(isNew(task) ? nil : task, volumes: volumes, service: unpaid) else { break }

@@ -17,6 +17,7 @@ package protocol ReconcilerTransaction {
   func mayDelete(_ service: ClusterService) -> Bool
   func service(_ id: ServiceID) -> ClusterService?
   func tasks(ofService id: ServiceID) -> [ClusterTask]
+  func runs(ofService id: ServiceID) -> [ClusterTask]
   /// Whether all is up, or complete, that has to be before the service gets its first tasks or is updated.
   func mayStart(_ service: ClusterService) -> Bool
   /// Whether it is the service's turn to be stopped, started or restarted.

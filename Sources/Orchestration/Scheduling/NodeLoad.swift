@@ -54,9 +54,10 @@ struct NodeLoad {
 
   mutating func add(_ task: ClusterTask) {
     reserved = reserved + task.spec.reservations
-    let sharedBy = task.spec.network == .bridge ? task.serviceID : nil
+    let sharedBy = task.spec.network == .bridge && task.run == nil ? task.serviceID : nil
     ports += task.spec.ports.map { HeldPort(port: $0, holder: task.displayName, sharedBy: sharedBy) }
     taskCount += 1
+    if task.run != nil { return }
     if task.desiredState == .running {
       tasksByService[task.serviceID, default: 0] += 1
     } else {
@@ -124,6 +125,7 @@ struct ClusterLoad {
   mutating func add(_ task: ClusterTask, now: Timestamp) {
     guard let id = task.nodeID, let position = positions[id] else { return }
     if task.isOccupying(id) { place(task, at: position) }
+    if task.isOneOff { return }
     // One that is restarted where it is has failed there, too.
     if let exit = task.status.lastExit, !task.status.state.isTerminal, exit.code != 0, exit.isOwnFault,
       now - exit.at < Self.failureMemory
@@ -144,6 +146,7 @@ struct ClusterLoad {
 
   mutating func place(_ task: ClusterTask, at position: Int) {
     nodes[position].add(task)
+    if task.run != nil { return }
     if task.desiredState == .running { slots[Slot(task)] = position }
     if task.desiredState == .running { running[task.serviceName, default: []].append((task.slot, nodes[position].node.id)) }
   }

@@ -14,6 +14,7 @@ package enum Rebalancer {
   package static func moves(
     services: [ClusterService], tasks: [ClusterTask], nodes: [ClusterNode], now: Timestamp
   ) -> [Move] {
+    let tasks = tasks.filter { $0.run == nil }
     var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
     let movable = movableServices(services, tasks)
     var candidates = placed.indices.filter {

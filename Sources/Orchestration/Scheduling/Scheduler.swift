@@ -52,7 +52,7 @@ package enum Scheduler {
     }
     for task in order {
       let preferred = nodesWithImage[Turn(service: task.serviceID, slot: task.slot, revision: task.revision)]
-      let next = place(task, preferring: preferred, on: &load, &binder, now: now)
+      let next = place(task, preferring: task.run?.preferredNode ?? preferred, on: &load, &binder, now: now)
       if next != task { changed.append(next) }
       if next.status.state == .pending, let since = load.mismatches(of: task).values.min() {
         let due = since + ClusterLoad.failureMemory
@@ -150,7 +150,7 @@ package enum Scheduler {
     var filters: [any PlacementFilter] = []
     let spec = task.spec
     if !spec.placement.constraints.isEmpty { filters.append(ConstraintFilter(spec.placement)) }
-    if spec.requiredFeatureLevel > .base { filters.append(FeatureLevelFilter(level: spec.requiredFeatureLevel)) }
+    if task.requiredFeatureLevel > .base { filters.append(FeatureLevelFilter(level: task.requiredFeatureLevel)) }
     if spec.needsClusterNetwork { filters.append(ClusterNetworkFilter()) }
     if spec.reservations != Resources() { filters.append(ResourceFilter(reservations: spec.reservations)) }
     if !spec.ports.isEmpty { filters.append(HostPortFilter(task)) }

@@ -16,6 +16,8 @@ struct DepartingWriters {
   init(_ tasks: some Sequence<ClusterTask>, nodes: NodeDirectory, service: (ServiceID) -> ClusterService?) {
     for task in tasks where task.isPlaced && !task.status.state.isTerminal && !task.spec.container.mounts.isEmpty {
       var template = service(task.serviceID).flatMap { $0.deleting ? nil : $0.spec.task }
+      // Its mounts were asked for, whatever the service has.
+      if task.isOneOff, template != nil { continue }
       // A global service leaves the nodes that it may no longer use only at the end of its rollout.
       if task.slot == 0, let placement = template?.placement, placement != task.spec.placement,
         task.nodeID.flatMap({ nodes[$0] }).map(PlacementRules(placement).match) == false

@@ -94,7 +94,8 @@ package struct VolumeBinder {
         demand.preferred = nodeOfStack(for: mount, of: task) ?? demand.preferred
         continue
       }
-      if !mount.createsSource {
+      // Elsewhere a one-off command would take the claim away from its service.
+      if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
@@ -211,6 +212,12 @@ package struct VolumeBinder {
   private func bindAnonymousVolumes(of task: inout ClusterTask) -> [Bound] {
     var bound: [Bound] = []
     var left: ClusterVolume?
+    if task.isOneOff {
+      let own = anonymousVolumes(of: task).first { $0.owner.map { !task.spec.container.covers($0.target) } == true }
+      guard let own, let path = own.owner?.target else { return [] }
+      task.volumeNote = "has a new \(path); for that of \(task.serviceName), add --volume \(own.name):\(path)"
+      return []
+    }
     for var volume in anonymousVolumes(of: task) {
       guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
       if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
@@ -235,6 +242,9 @@ package struct VolumeBinder {
       let claims = claims(of: task, for: mount)
       let claimed = claims.first { $0.nodeID == node }
       if mount.readOnly, claimed == nil { continue }
+      // A path that only a one-off command mounts is not its service's data.
+      let isExtra = task.isOneOff && service(task.serviceID)?.spec.task.writtenPaths.contains(path) != true
+      if isExtra, claimed == nil { continue }
       let existing =
         bound.first { $0.volume.path == path }?.volume
         ?? (claims + paths[path]).first { $0.nodeID == node && $0.path == path }

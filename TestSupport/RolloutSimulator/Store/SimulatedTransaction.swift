@@ -24,6 +24,7 @@ struct SimulatedTransaction: ReconcilerTransaction {
   func mayDelete(_ service: ClusterService) -> Bool { true }
   func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
+  func runs(ofService id: ServiceID) -> [ClusterTask] { [] }
   /// No service starts after others here.
   func mayApplyControl(of service: ClusterService) -> Bool { true }
   func mayStart(_ service: ClusterService) -> Bool { true }

@@ -1,0 +1,103 @@
+import ClusterModel
+
+/// Plans the tasks of a service that run once: starts those of its schedule, and clears away those that are over.
+/// No run that a node may have started is ever replaced. Pure.
+struct RunPlanner {
+  /// How long a run that was started by hand waits for a node. It must not begin hours later, when it is forgotten.
+  static let placementLimit = Duration.seconds(15)
+  /// How long a client has to read how its run has ended.
+  static let removalDelay = Duration.seconds(60)
+  /// Timers do not notice that the clock was set.
+  static let clockCheckInterval = Duration.seconds(30)
+
+  /// Has the runs as its only tasks.
+  private var planner: ServicePlanner
+
+  private var service: ClusterService { planner.service }
+  private var now: Timestamp { planner.now }
+
+  /// - Parameter isHeld: a time that is due has to wait.
+  static func plan(
+    service: ClusterService, runs: [ClusterTask], nodes: NodeDirectory, isHeld: Bool, now: Timestamp,
+    newID: @escaping () -> TaskID
+  ) -> ServicePlan {
+    var runner = Self(planner: ServicePlanner(service: service, tasks: runs, nodes: nodes, now: now, newID: newID))
+    runner.planner.bringBackWhatIsAhead()
+    for task in runs { runner.review(task) }
+    runner.followSchedule(isHeld: isHeld)
+    for isJob in [true, false] {
+      runner.planner.trimHistory(runner.planner.tasks.values.filter { $0.run?.isJob == isJob && !$0.awaitsRemoval })
+    }
+    return runner.planner.result()
+  }
+
+  private mutating func review(_ task: ClusterTask) {
+    guard let run = task.run else { return }
+    if run.isJob, task.revision == service.revision, service.imageDigests[task.revision] == nil,
+      !task.status.imageDigest.isEmpty, !service.waitsToStart
+    {
+      planner.service.imageDigests[task.revision] = task.status.imageDigest
+    }
+    if service.deleting { return planner.retire(task, as: .remove) }
+    if task.desiredState != .running || task.status.state.isTerminal || hasToEnd(task, run) {
+      planner.retire(task, as: .shutdown)
+    } else if !task.isPlaced, run.scheduledAt != nil, task.revision != service.revision {
+      // The update may be what lets it find a node.
+      planner.retire(task, as: .remove)
+      create(run)
+    }
+    guard let ended = planner.tasks[task.id], ended.awaitsRemoval, let since = ended.retiredAt else { return }
+    if hasPassed(Self.removalDelay, since: since) { planner.retire(ended, as: .remove) }
+  }
+
+  private mutating func hasToEnd(_ task: ClusterTask, _ run: TaskRun) -> Bool {
+    guard task.isPlaced else {
+      if run.scheduledAt != nil { return service.spec.schedule == nil || service.spec.mode.replicas == 0 }
+      return hasPassed(Self.placementLimit, since: task.status.since)
+    }
+    guard let node = planner.node(of: task), !planner.hasToGo(task) else { return true }
+    if let deadline = node.drainDeadline, deadline > now { wake(at: deadline) }
+    guard node.state == .down else { return false }
+    // It may well run there. Only its timeout, which the node enforces, tells when another cannot overlap with it.
+    let limit = run.timeout + task.spec.container.stopGrace
+    return run.isAttached || run.timeout > .zero && hasPassed(limit, since: node.meta.updatedAt)
+  }
+
+  private mutating func followSchedule(isHeld: Bool) {
+    var state = service.scheduleState
+    defer { planner.service.scheduleState = state }
+    state.follow(service, now: now)
+    guard let schedule = service.spec.schedule, let due = state.nextRunAt else { return }
+    if due <= now, !isHeld {
+      let active = planner.tasks.values.filter { $0.run?.isJob == true && !$0.status.state.isTerminal }
+      var run = TaskRun()
+      run.isJob = true
+      run.scheduledAt = due
+      if active.isEmpty { create(run) }
+      // A run that still waits for its node makes up for this time too.
+      if active.allSatisfy({ $0.status.state <= .assigned && $0.run?.scheduledAt != nil }) {
+        state.advance(by: schedule, now: now)
+      }
+    }
+    wake(at: now + Self.clockCheckInterval)
+    if let next = state.nextRunAt, next > now { wake(at: next) }
+  }
+
+  private mutating func create(_ run: TaskRun) {
+    let task = ClusterTask(id: planner.newID(), run, of: service, at: now)
+    planner.tasks[task.id] = task
+  }
+
+  /// Asks to be woken if it has not. A start far ahead was noted by a clock that was wrong, and is not waited for.
+  private mutating func hasPassed(_ duration: Duration, since start: Timestamp) -> Bool {
+    if start + duration <= now || start > now + duration { return true }
+    wake(at: start + duration)
+    return false
+  }
+
+  private mutating func wake(at time: Timestamp) { planner.wakeAt = min(planner.wakeAt ?? time, time) }
+}
+
+extension ClusterTask {
+  fileprivate var awaitsRemoval: Bool { run?.isRemovedAfterwards == true && status.state.isTerminal }
+}

@@ -1,0 +1,58 @@
+package import ClusterModel
+import Foundation
+
+/// The moments of a schedule in its time zone.
+///
+/// A time of day that daylight saving time skips is run as if the clocks had not changed yet. One that comes twice is
+/// run the first time, unless the job runs in every hour.
+package struct Timetable {
+  private let expression: CronExpression
+  private let zone: TimeZone
+
+  private static let day = 86400
+  /// The 29th of February falls on each weekday within 40 years.
+  private static let mostDays = 40 * 366
+
+  /// - Throws: `invalidArgument`.
+  package init(_ schedule: JobSchedule) throws(WarrenError) {
+    expression = try CronExpression(schedule.expression)
+    let name = schedule.timeZone
+    // Foundation also takes abbreviations and offsets, which mean different things to different programs.
+    let named = name.utf8.count <= 64 && name.utf8.contains(UInt8(ascii: "/")) ? TimeZone(identifier: name) : nil
+    guard let zone = ["", "UTC"].contains(name) ? .gmt : named else {
+      throw .invalid("time zone \(name.quoted) is not valid", "it is unknown", "use UTC, or a name like Europe/Berlin")
+    }
+    self.zone = zone
+  }
+
+  package func next(after time: Timestamp) -> Timestamp? {
+    let start = Int(time.nanosecondsSinceEpoch / 1_000_000_000)
+    var calendar = Calendar(identifier: .gregorian)
+    calendar.timeZone = .gmt
+    // A skipped time of yesterday may have moved into today.
+    let first = (start + offset(at: start)) / Self.day - 1
+    for midnight in (first...first + Self.mostDays).lazy.map({ $0 * Self.day }) {
+      let date = calendar.dateComponents([.month, .day, .weekday], from: Date(timeIntervalSince1970: Double(midnight)))
+      guard let month = date.month, let day = date.day, let weekday = date.weekday,
+        expression.matches(month: month, day: day, weekday: weekday - 1),
+        let found = moments(ofDay: midnight).filter({ $0 > start }).min()
+      else { continue }
+      return Timestamp(seconds: Int64(found))
+    }
+    return nil
+  }
+
+  /// - Parameter midnight: of the local day, counted as if it were UTC.
+  private func moments(ofDay midnight: Int) -> [Int] {
+    let times = expression.hours.flatMap { hour in expression.minutes.map { midnight + hour * 3600 + $0 * 60 } }
+    let before = offset(at: midnight - Self.day)
+    let after = offset(at: midnight + 2 * Self.day)
+    if before == after { return times.map { $0 - before } }
+    return times.flatMap { local -> [Int] in
+      let real = [local - before, local - after].filter { $0 + offset(at: $0) == local }
+      return expression.hours.count == 24 ? real : [real.min() ?? local - before]
+    }
+  }
+
+  private func offset(at seconds: Int) -> Int { zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double(seconds))) }
+}
