@@ -5,6 +5,7 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   /// Log lines of one task, oldest first; with `follow` the stream stays open until the task is gone or the reader stops.
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error>
   /// Runs a command in a running task. The stream ends after `.exit`.
+  /// A command without arguments attaches to a run that waits for its client.
   func exec(in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>) async throws -> AsyncThrowingStream<ExecOutput, any Error>
 
   func listImages() async throws -> [NodeImage]

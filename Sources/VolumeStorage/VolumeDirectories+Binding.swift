@@ -14,7 +14,8 @@ extension VolumeDirectories {
       record.owner =
         binding.isAnonymous
         ? .init(
-          serviceID: task.serviceID.rawValue, serviceName: task.serviceName, slot: task.slot, target: binding.target)
+          serviceID: task.serviceID.rawValue, serviceName: task.volumeOwnerName, slot: task.slot,
+          target: binding.target)
         : nil
     }
   }

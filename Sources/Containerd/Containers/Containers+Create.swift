@@ -65,24 +65,35 @@ extension Containers {
       try FileManager.default.setAttributes([.ownerAccountID: UInt(spec.process.user.uid)], ofItemAtPath: path)
     }
     try await record(recipe, spec: spec, stopSignal: stopSignal)
+    let limits = logLimits(of: recipe)
+    let output = LogDriver.uri(program: configuration.logDriver, directory: recipe.logDirectory, limits: limits)
+    return Prepared(id: recipe.id, rootfs: mounts, output: output, hasTerminal: options.needsTerminal)
+  }
+
+  func logLimits(of recipe: ContainerRecipe) -> LogLimits {
+    let options = recipe.spec.options
     var limits = configuration.logLimits
     if options.logMaxBytes > 0 { limits.bytesPerFile = Int(options.logMaxBytes) }
     if options.logMaxFiles > 0 { limits.files = options.logMaxFiles }
-    let output = LogDriver.uri(program: configuration.logDriver, directory: recipe.logDirectory, limits: limits)
-    return Prepared(id: recipe.id, rootfs: mounts, output: output, hasTerminal: options.needsTerminal)
+    return limits
   }
 
   /// Makes the container's first process, which then waits for `start`.
   ///
   /// - Returns: its pid on the node.
   @discardableResult
-  package func createTask(_ container: Prepared) async throws -> Int {
+  package func createTask(_ container: Prepared) async throws -> Int { try await createTask(container, fifos: nil) }
+
+  /// - Parameter fifos: in place of the log driver.
+  @discardableResult
+  func createTask(_ container: Prepared, fifos: ExecFIFOs?) async throws -> Int {
     let response = try await client.making("create the container \(container.id)", timeout: .seconds(120)) { metadata, options in
       let request = Containerd_Services_Tasks_V1_CreateTaskRequest.with {
         $0.containerID = container.id
         $0.rootfs = container.rootfs
-        $0.stdout = container.output
-        $0.stderr = container.output
+        $0.stdin = fifos?.stdin ?? ""
+        $0.stdout = fifos?.stdout ?? container.output
+        $0.stderr = fifos?.stderr ?? container.output
         $0.terminal = container.hasTerminal
       }
       return try await client.tasks.create(request, metadata: metadata, options: options)

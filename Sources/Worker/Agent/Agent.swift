@@ -94,7 +94,7 @@ package actor Agent {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
       let status = outbox.latest(of: other.id) ?? other.firstStatus
       let fits = other.firstTask.serviceName.lowercased() == task.spec.networkOf.lowercased() && status.state == .running
-      return fits ? TaskContainer(task: other.firstTask, attempt: status.attempt) : nil
+      return fits && other.firstTask.run == nil ? TaskContainer(task: other.firstTask, attempt: status.attempt) : nil
     }
     let rank = { (other: TaskContainer) in (other.task.slot == task.slot ? 0 : other.task.slot, other.task.revision, other.id) }
     return running.min { rank($0) < rank($1) }

@@ -124,7 +124,8 @@ package struct NetworkReconciler: NodeReconciler {
       publishedEarly.withLockedValue { _ = $0.insert(container.id) }
     case .serving:
       if !wasPublishedEarly { try await network.firewall.publish(container.id, address: address, ports: ports) }
-      // A container on the bridge is behind no virtual IP.
+      // Neither a run nor a container on the bridge is behind a virtual IP.
+      if container.task.run != nil { return }
       guard let routed = IPv4Address(address), routed == container.task.address else { return }
       try await cluster?.serve(container.id, at: routed)
     case .notServing:

@@ -33,6 +33,7 @@ package struct ContainerdRuntime: ContainerRuntime {
   /// Only read: for the addresses of containers that were found, and for probes.
   let network: NodeNetwork
   let logs: DirectoryEntries
+  let attachments = Attachments()
   let logger: Logger
 
   package init(
@@ -80,11 +81,20 @@ package struct ContainerdRuntime: ContainerRuntime {
     created.hasVolumes = !inputs.volumes.isEmpty || !container.task.paths.isEmpty
     created.anonymousVolumes = inputs.volumes.filter(\.isAnonymous).map(\.target)
     created.exposedPorts = Array(image.config.exposedPorts.filter { ExposedPort($0) != nil }.prefix(ExposedPort.mostOfImage))
-    try await containerStore.create(try recipe(container, image, inputs, created))
+    let recipe = try recipe(container, image, inputs, created)
+    if let run = container.task.run, run.isAttached {
+      let process = try await AttachedProcess(recipe, isLogged: !run.isRemovedAfterwards, in: containerStore)
+      attachments.add(process, as: container.id)
+    } else {
+      try await containerStore.create(recipe)
+    }
     return created
   }
 
-  package func start(_ container: TaskContainer) async throws -> Int { try await containerStore.start(container.id) }
+  package func start(_ container: TaskContainer) async throws -> Int {
+    try await attachments.waitForClient(of: container.id)
+    return try await containerStore.start(container.id)
+  }
 
   package func stop(_ container: TaskContainer) async throws -> ExitStatus? {
     let signal: Signal? = container.task.control.kills ? .kill : nil
@@ -155,9 +165,16 @@ package struct ContainerdRuntime: ContainerRuntime {
     return recipe
   }
 
-  package func exit(of container: TaskContainer) async throws -> ExitStatus { try await containerStore.wait(container.id) }
+  package func exit(of container: TaskContainer) async throws -> ExitStatus {
+    let exit = try await containerStore.wait(container.id)
+    await attachments.waitForDelivery(of: container.id)
+    return exit
+  }
 
-  package func remove(_ containerID: String) async throws { try await containerStore.delete(containerID) }
+  package func remove(_ containerID: String) async throws {
+    try await containerStore.delete(containerID)
+    attachments.remove(containerID)
+  }
 
   package func lastLines(of task: TaskID) async -> [String] {
     var lines: [String] = []

@@ -37,6 +37,9 @@ package struct WorkerOperations: NodeOperations {
     in task: TaskID, _ command: ExecCommand, input: AsyncStream<ExecInput>
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
     let container = try await agent.container(of: task)
+    if command.arguments.isEmpty {
+      return try await runtime.attachments.attach(to: container.id, size: command.size, input: input)
+    }
     guard container.state == .running else {
       throw WarrenError(.failedPrecondition, "Task \(task) is not running (it is \(container.state)); see 'warren task inspect \(task)'")
     }

@@ -152,7 +152,7 @@ package struct TaskMachine: Sendable {
     case (.started(let pid), .starting):
       phase = .running(since: now)
       record.status.pid = pid
-      let probes = beginCheckup(at: now) + duePostStart
+      let probes = beginCheckup(at: now) + duePostStart + timeoutTimer()
       let running = report(.running, "", now)
       return [running, .watch] + probes + lead(record.task.isStandby) + unwantedIfSo(now: now)
     case (.probed(let role, record.attempt, let outcome), .running(let since)): return probed(role, outcome, since: since, now: now)
@@ -162,6 +162,8 @@ package struct TaskMachine: Sendable {
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
       return remove(then: isWanted ? .end(.rejected, message: message) : .end(.shutdown, message: ""))
+    // Its process may have begun.
+    case (.interrupted(let message), .starting) where record.task.run != nil: return couldNotStart(message, now: now)
     case (.interrupted(let message), .creating), (.interrupted(let message), .starting):
       return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .end(.shutdown, message: ""))
     case (.exited(let exit), .running(let since)):
@@ -178,6 +180,7 @@ package struct TaskMachine: Sendable {
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
       return proceed(record.next ?? .end(.shutdown, message: ""), now: now)
     case (.timer, .waiting): return create(now: now)
+    case (.timer, .running(let since)): return timedOut(since: since, now: now)
     default: return []
     }
   }
@@ -210,7 +213,7 @@ package struct TaskMachine: Sendable {
     }
     if record.status.state == .stopping, isWanted, let stopped = resumeStopping(found, now: now) { return stopped }
     switch found {
-    case .running(let pid, let address)?: return adopt(pid: pid, address: address, now: now)
+    case .running(let pid, let address)?: return adopt(pid: pid, address: address, now: now) + resumeRun(now: now)
     case .exited(let exit)?: return ended(exit, ranFor: exit.at - record.status.since, now: now)
     case .lost? where record.startedIn != nil, nil where record.startedIn != nil: return lost(now: now)
     case .created?, .lost?, nil:
@@ -296,6 +299,7 @@ package struct TaskMachine: Sendable {
     if isInterrupted { return endInterruptedAttempt() }
     let decision = record.restarts.attemptEnded(outcome, ranFor: ranFor, policy: record.task.spec.restart, now: now)
     switch decision {
+    case .giveUp(.failed, _) where record.task.run != nil: return remove(then: .end(.failed, message: message))
     case .giveUp(let state, let reason):
       return remove(then: .end(state, message: state == .complete ? reason : "\(message); \(reason)"))
     case .restart(let delay):

@@ -20,6 +20,8 @@ package struct TaskRecord: Sendable, Hashable {
     self.task = task
     attempt = task.status.state > .assigned ? task.status.attempt + 1 : task.status.attempt
     status = task.status
+    // The journal that knew whether it had begun is lost, and it must not begin twice.
+    if task.run != nil, task.status.state > .assigned { startedIn = .unknown }
   }
 
   /// A task whose container was found although the journal, which was lost or put back from a copy, does not know it.

@@ -1,0 +1,165 @@
+import AsyncAlgorithms
+package import ClusterModel
+import NIOConcurrencyHelpers
+import NIOCore
+import SwiftProtobuf
+
+/// A container's first process, with its input and output led to one client instead of the log driver.
+///
+/// The pipes are open before the process is made, and it starts only when the client is there, so no byte is lost.
+package final class AttachedProcess: Sendable {
+  private typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
+
+  /// containerd takes the empty exec id for the first process.
+  private let process: ExecProcess
+  private let streams: ExecProcess.Streams
+  private let stopGrace: Duration
+  private let log: NIOLockedValueBox<OutputLog?>
+  /// By a client, or by `close`.
+  private let isTaken = NIOLockedValueBox(false)
+  private let attached = AsyncStream<Never>.makeStream()
+  private let delivered = AsyncStream<Never>.makeStream()
+
+  /// Creates the container.
+  /// - Parameter isLogged: the output also goes to the recipe's log.
+  package init(_ recipe: ContainerRecipe, isLogged: Bool, in containers: Containers) async throws {
+    let prepared = try await containers.prepare(recipe)
+    let fifos = try ExecFIFOs(
+      directory: "\(containers.configuration.runDirectory)/exec/\(recipe.id)", hasErrorStream: !prepared.hasTerminal)
+    let process = ExecProcess(
+      containers: containers, containerID: recipe.id, execID: "", hasTerminal: prepared.hasTerminal,
+      leavesNoZombies: false, fifos: fifos)
+    streams = ExecProcess.Streams(
+      stdin: try await process.writer(fifos.openForWriting()),
+      stdout: try await process.reader(fifos.openForReading(fifos.stdout)),
+      stderr: fifos.hasErrorStream ? try await process.reader(fifos.openForReading(fifos.stderr)) : nil)
+    self.process = process
+    stopGrace = recipe.spec.stopGrace
+    let limits = containers.logLimits(of: recipe)
+    log = NIOLockedValueBox(isLogged ? OutputLog(directory: recipe.logDirectory, limits: limits) : nil)
+    do { try await containers.createTask(prepared, fifos: fifos) } catch {
+      close()
+      throw error
+    }
+  }
+
+  /// - Returns: the output, with `.exit` last. A reader that lets go of it early stops the container.
+  /// - Throws: `failedPrecondition` for a second client.
+  package func attach(
+    size: TerminalSize?, input: AsyncStream<ExecInput>
+  ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
+    guard take() else {
+      throw WarrenError(.failedPrecondition, "the container \(process.containerID) has had its client; start a new run")
+    }
+    if process.hasTerminal, let size { try? await process.resize(size) }
+    let outputs = Outputs()
+    // It ends with the container, whether or not the client stays.
+    Task { await copy(input, to: outputs) }
+    attached.continuation.finish()
+    let client = Client(outputs: outputs, of: self)
+    return AsyncThrowingStream { try await client.next() }
+  }
+
+  package func waitForClient() async throws {
+    for await _ in attached.stream {}
+    try Task.checkCancellation()
+  }
+
+  /// Call it before the container is removed: containerd then drops the output that a slow client has not taken.
+  package func waitForDelivery() async { for await _ in delivered.stream {} }
+
+  /// Call it when the container is gone.
+  package func close() {
+    process.fifos.remove()
+    guard take() else { return }
+    for channel in [streams.stdin, streams.stdout.channel, streams.stderr?.channel] { channel?.close(promise: nil) }
+    log.withLockedValue { $0?.close() }
+  }
+
+  private func take() -> Bool { isTaken.withLockedValue { !exchange(&$0, with: true) } }
+
+  private func copy(_ input: AsyncStream<ExecInput>, to outputs: Outputs) async {
+    let feeding = Task { await feed(input) }
+    async let exit = process.containers.wait(process.containerID)
+    async let errors: Void = read(streams.stderr, as: .stderr, to: outputs)
+    await read(streams.stdout, as: .stdout, to: outputs)
+    await errors
+    log.withLockedValue { $0?.close() }
+    do {
+      await outputs.send(.exit(try await exit.code))
+      outputs.finish()
+    } catch {
+      outputs.fail(error)
+    }
+    feeding.cancel()
+    streams.stdin.close(promise: nil)
+    delivered.continuation.finish()
+  }
+
+  /// Input that breaks off is not closed, or the process would take half of a file for all of it.
+  private func feed(_ input: AsyncStream<ExecInput>) async {
+    for await event in input {
+      switch event {
+      case .stdin(let bytes): try? await streams.stdin.writeAndFlush(ByteBuffer(bytes: bytes))
+      case .resize(let size): try? await process.resize(size)
+      // containerd would close a terminal's output too.
+      case .stdinClosed: if !process.hasTerminal { try? await closeInput() }
+      }
+    }
+  }
+
+  private func closeInput() async throws {
+    try await streams.stdin.close()
+    try await process.call("close the input") { client, metadata, options in
+      let request = Containerd_Services_Tasks_V1_CloseIORequest.with {
+        $0.containerID = process.containerID
+        $0.stdin = true
+      }
+      _ = try await client.tasks.closeIO(request, metadata: metadata, options: options)
+    }
+  }
+
+  private func read(_ channel: ExecProcess.Reader?, as stream: LogLine.Stream, to outputs: Outputs) async {
+    try? await channel?.executeThenClose { inbound, _ in
+      for try await buffer in inbound {
+        let bytes = Array(buffer: buffer)
+        log.withLockedValue { $0?.append(bytes, to: stream) }
+        await outputs.send(stream == .stdout ? .stdout(bytes) : .stderr(bytes))
+      }
+    }
+  }
+
+  /// It does nothing to a container that has ended.
+  private func stop() async {
+    while true {
+      do {
+        _ = try await process.containers.stop(process.containerID, grace: stopGrace)
+        return
+      } catch {
+        guard (error as? WarrenError)?.code == .unavailable else { return }
+        try? await Task.sleep(for: .seconds(1))
+      }
+    }
+  }
+
+  /// Lives as long as the output has a reader.
+  private final class Client: Sendable {
+    private let outputs: Outputs
+    private let owner: AttachedProcess
+
+    init(outputs: Outputs, of owner: AttachedProcess) {
+      self.outputs = outputs
+      self.owner = owner
+    }
+
+    deinit {
+      outputs.finish()
+      Task { [owner] in await owner.stop() }
+    }
+
+    func next() async throws -> ExecOutput? {
+      var iterator = outputs.makeAsyncIterator()
+      return try await iterator.next()
+    }
+  }
+}
