@@ -60,9 +60,10 @@ struct ConvergenceWait {
           if let task, progress.synced || task.desiredState == .running { await report(task, &printer, &logged) }
         case .tick:
           guard progress.lacksReason || progress.hasOtherSize || progress.wanted.contains(where: \.control.stopped),
-            let service = await look(&progress, &printer), service.control.stopped, progress.goal != .gone
+            let service = await look(&progress, &printer), progress.goal != .gone
           else { break }
-          return printer.change(service.stoppedNote, matters: true)
+          if service.control.stopped { return printer.change(service.stoppedNote, matters: true) }
+          if let next = service.nextRunWords { return printer.change("\(progress.name): \(next)", matters: true) }
         case .ended:
           if progress.goal == .gone { return }
           throw WarrenError(.notFound, "\(progress.name) was deleted meanwhile; see 'warren events'")

@@ -17,6 +17,7 @@ struct RolloutPlan {
   }
 
   func text(tasks: [ClusterTask]) throws -> String {
+    let tasks = tasks.filter { $0.run == nil }
     var lines = try SpecFields.differences(old.spec, new.spec)
     if lines.isEmpty { lines = ["Nothing of \(old.spec.name) changes."] }
     let allows = new.spec.task.container.allowNewPrivileges

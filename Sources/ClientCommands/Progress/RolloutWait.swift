@@ -107,7 +107,7 @@ struct RolloutWait {
   /// Why new tasks do not do what they should yet: no room, an image that takes its time, a restart, ports that do not lead to them.
   private func reasons(why service: Warren_V1_Service) async throws -> [String] {
     let tasks = try await client.allTasks(service: service.id, currentOnly: true, .defaults)
-    let wanted = tasks.filter { $0.desiredState == .running && $0.revision == service.revision }
+    let wanted = tasks.filter { !$0.hasRun && $0.desiredState == .running && $0.revision == service.revision }
     let held = service.waitingFor.isEmpty ? [] : ["\(service.spec.name) \(service.waitingWords)"]
     let slow = wanted.filter { !$0.status.isUp || $0.standby != $0.status.standby }.map {
       "\($0.displayName): \($0.status.words)"

@@ -35,6 +35,7 @@ struct ServiceProgress {
   mutating func apply(_ change: Warren_V1_WatchTasksResponse, now: Google_Protobuf_Timestamp) -> Warren_V1_Task? {
     switch change.kind {
     case .synced: synced = true
+    case .updated where change.task.hasRun && goal != .gone: break
     case .removed:
       tasks[change.task.id] = nil
       seen[change.task.id] = nil

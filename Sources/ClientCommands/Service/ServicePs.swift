@@ -22,7 +22,7 @@ struct ServicePs: AsyncParsableCommand {
           tasks, rows: TaskRow.rows(tasks, nodes: nodes), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
         guard format.output == .table, !format.quiet else { return text }
         let service = try await client.call { try await $0.getService(.with { $0.id = name }, options: options.callOptions) }.service
-        if service.waitingFor.isEmpty { return text }
+        if service.waitingFor.isEmpty { return text + (service.nextRunWords.map { "\(name): \($0)\n" } ?? "") }
         let head = tasks.isEmpty ? "No tasks yet: " : text + "The update of "
         return head + "\(service.spec.name) \(service.waitingWords)\n"
       }

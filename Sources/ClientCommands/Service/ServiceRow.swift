@@ -25,11 +25,19 @@ struct ServiceRow: ListDisplayable {
     if service.deleting { return " (deleting)" }
     if service.control.stopped { return " (stopped)" }
     if !service.waitingFor.isEmpty { return " (\(service.waitingWords))" }
+    if let next = service.nextRunWords { return " (\(next))" }
     return service.spec.isGlobal ? " (global)" : ""
   }
 }
 
 extension Warren_V1_Service {
+  /// Nil unless it is a job with a time to come. A time that has passed waits for the run before it.
+  var nextRunWords: String? {
+    guard scheduleState.hasNextRunAt else { return nil }
+    let left = scheduleState.nextRunAt.seconds - TimeText.now().seconds
+    return left > 0 ? "next run in \(DurationText.format(.seconds(left)))" : "next run is due"
+  }
+
   /// Why it has no tasks yet; empty when it does not wait.
   var waitingWords: String { waitingFor.isEmpty ? "" : "starts after \(waitingFor.joined(separator: ", "))" }
 }

@@ -4,5 +4,5 @@ import CommandKit
 struct TaskCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "task", abstract: "Look at single runs of a service's container.", discussion: example("warren task list", "warren task logs 3kq9"),
-    subcommands: [TaskList.self, TaskInspect.self, TaskLogs.self])
+    subcommands: [TaskList.self, TaskInspect.self, TaskLogs.self, TaskStop.self])
 }

@@ -15,8 +15,13 @@ struct TaskRow: ListDisplayable {
     return [
       task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
       status.address.isEmpty ? "-" : status.address,
-      ([explanation] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
+      ([occasion, explanation] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
     ]
+  }
+
+  private var occasion: String {
+    guard task.run.job else { return "" }
+    return task.run.hasScheduledAt ? "for \(TimeText.rfc3339(task.run.scheduledAt))" : "started by hand"
   }
 
   /// What waits for its node's runtime, or was not heard of since its node is down, has nothing else to say.

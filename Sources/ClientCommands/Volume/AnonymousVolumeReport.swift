@@ -61,7 +61,7 @@ extension WarrenClient {
   ) async throws {
     guard let first = services.first else { return }
     let all = try await allTasks(service: services.count == 1 ? first.id : "", currentOnly: true, options)
-    let tasks = Dictionary(grouping: all, by: \.serviceID)
+    let tasks = Dictionary(grouping: all.filter { !$0.hasRun }, by: \.serviceID)
     let reported = Set(findings.filter { $0.kind == .dataLeftBehind }.map(\.object.name))
     let anonymous = try await volumesIfAny(options).filter { $0.hasOwner && $0.disposal == .unspecified }
     let volumes = Dictionary(grouping: anonymous.filter { !reported.contains($0.name) }, by: \.owner.serviceName)

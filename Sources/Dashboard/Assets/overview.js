@@ -80,7 +80,8 @@ function nodeCard(node, tasks) {
 
 export function overview() {
   const isStale = Boolean(clusterFailure()) || !state.isConnected;
-  const byNode = groupBy(state.tasks.filter((task) => taskStatus(task)[0] !== 'idle'), (task) => task.nodeId);
+  const isOver = (task) => taskStatus(task)[0] === 'idle' || task.run && taskStatus(task)[0] === 'bad';
+  const byNode = groupBy(state.tasks.filter((task) => !isOver(task)), (task) => task.nodeId);
   const running = state.tasks.filter((task) => word(task.status.state) === 'running').length;
   const counts = [plural(state.nodes.length, 'node'), plural(state.services.length, 'service'), plural(running, 'running task')];
   return [

@@ -17,6 +17,8 @@ const mountText = (mount) => `${mount.source ?? 'anonymous'} at ${mount.target}$
 const lines = (texts) => (texts.length ? texts.map((text) => h('div', null, text)) : '–');
 const distinct = (items) => [...new Set(items)];
 const logsLink = (view, name) => h('a.button', { href: path(view, name) }, 'Logs');
+const moment = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+const nextRun = ({ scheduleState }) => scheduleState?.nextRunAt && moment(scheduleState.nextRunAt);
 
 function networks({ spec }) {
   const mode = word(spec.task.network);
@@ -29,7 +31,8 @@ export function serviceTable(services) {
   const tasks = tasksByService();
   const rows = services.slice(0, mostRows).map((service) => [
     link('service', service.spec.name), stackOf(service) ? link('stack', stackOf(service)) : '–',
-    badge(serviceStatus(service, tasks.get(service.spec.name) ?? [])), `${service.tally.running}/${service.tally.desired}`,
+    badge(serviceStatus(service, tasks.get(service.spec.name) ?? [])),
+    nextRun(service) ? `next run ${nextRun(service)}` : `${service.tally.running}/${service.tally.desired}`,
     service.spec.task.container.image, joined(ports(service)), percent(usageOf(service)?.cpuPercent),
     usageOf(service) ? bytes(usageOf(service).memoryBytes) : '–',
   ]);
@@ -83,6 +86,20 @@ function taskTable(tasks) {
   ]));
 }
 
+function runTable(runs) {
+  if (!runs.length) return empty('It has not run yet.');
+  const occasion = ({ job, scheduledAt }) => (scheduledAt ? moment(scheduledAt) : job ? 'by hand' : 'one-off command');
+  return table(['Run', 'Started', 'State', 'Node', 'Since', 'Message'], runs.map((task) => [
+    taskName(task), occasion(task.run), badge(taskStatus(task)), task.nodeId ?? '–', age(task.status.since),
+    task.status.message ?? '–',
+  ]));
+}
+
+function scheduleFacts(job) {
+  const { expression, timeZone = 'UTC', timeout = 'none' } = job.spec.schedule;
+  return facts([['Times', `${expression} (${timeZone})`], ['Next run', nextRun(job) ?? '–'], ['Timeout', timeout]]);
+}
+
 // A container in a crash loop runs for moments, so the lines of its last exit stay for a minute.
 function failureLines({ status }) {
   if (word(status.state) === 'complete') return null;
@@ -92,7 +109,8 @@ function failureLines({ status }) {
 }
 
 function lastLines(tasks) {
-  const failing = tasks.find((task) => word(task.desiredState) === 'running' && failureLines(task));
+  const current = tasks.filter((task) => !task.run && word(task.desiredState) === 'running');
+  const failing = (current.length ? current : tasks.filter((task) => task.run?.job).slice(0, 1)).find(failureLines);
   return failing && section(`Last lines of ${taskName(failing)}`, h('pre', null, failureLines(failing).join('\n')));
 }
 
@@ -108,14 +126,18 @@ export function service(name) {
   if (!found) return [heading(name), empty('There is no such service.', 'warren service list')];
   const { spec, tally } = found;
   const { detail } = state.view;
+  const runs = detail?.tasks.filter((task) => task.run) ?? [];
   return [
     heading(name, badge(serviceStatus(found, tasksByService().get(name) ?? [])), h('div.buttons', null,
-      logsLink('logs', name), spec.replicated && button('scale', name, spec.replicated.replicas ?? 0), button('restart', name),
+      logsLink('logs', name), !spec.schedule && spec.replicated && button('scale', name, spec.replicated.replicas ?? 0),
+      !spec.schedule && button('restart', name),
       found.rollout && button('rollback', name))),
     h('div', null, notice(!state.failures.managers && state.failures.service), rollout(found),
       detail && lastLines(detail.tasks)),
     charts([found]),
-    section('Tasks', detail ? taskTable(detail.tasks) : empty('Loading…')),
+    spec.schedule ? section('Schedule', scheduleFacts(found))
+      : section('Tasks', detail ? taskTable(detail.tasks.filter((task) => !task.run)) : empty('Loading…')),
+    detail && (spec.schedule || runs.length > 0) && section('Runs', runTable(runs)),
     section('Configuration', facts([
       ['Image', spec.task.container.image], ['Replicas', `${tally.running} of ${tally.desired} running${spec.global ? ', one on each node' : ''}`],
       ['Stack', stackOf(found) ? link('stack', stackOf(found)) : '–'], ['Ports', joined(ports(found))], ['Networks', joined(networks(found))],

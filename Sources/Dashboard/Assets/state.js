@@ -95,7 +95,8 @@ export const clusterFailure = () => state.failures.managers ?? state.failures.ob
 export const stackOf = (service) => service.spec.labels?.['com.docker.stack.namespace'];
 export const findService = (name) => state.services.find((service) => service.spec.name === name);
 export const servicesOf = (stack) => state.services.filter((service) => stackOf(service) === stack);
-export const taskName = (task) => `${task.serviceName}.${task.slot ?? task.nodeId ?? ''}`;
+export const taskName = (task) =>
+  `${task.serviceName}.${task.run ? `run-${task.id.slice(0, 6)}` : task.slot ?? task.nodeId ?? ''}`;
 export const usageOf = (service) => state.history.at(-1)?.services.get(service.spec.name);
 
 export function groupBy(items, key) {
@@ -117,6 +118,12 @@ export function taskStatus({ status }) {
   return [['complete', 'shutdown'].includes(phase) ? 'idle' : 'busy', phase];
 }
 
+function jobStatus(service, last) {
+  if (!service.scheduleState?.nextRunAt) return ['idle', 'stopped'];
+  const [tone, text] = last ? taskStatus(last) : ['idle'];
+  return { idle: ['good', 'scheduled'], bad: ['bad', 'last run failed'] }[tone] ?? [tone, text];
+}
+
 /** @param tasks the service's current tasks */
 export function serviceStatus(service, tasks) {
   const { running, desired } = service.tally;
@@ -127,6 +134,7 @@ export function serviceStatus(service, tasks) {
   if (rollout === 'staged') return ['warn', 'awaits promotion'];
   if (rollout === 'running') return ['busy', isRollback ? 'rolling back' : 'updating'];
   if (service.waitingFor) return ['busy', `starts after ${service.waitingFor.join(', ')}`];
+  if (service.spec.schedule) return jobStatus(service, tasks[0]);
   if (tasks.length && tasks.every((task) => word(task.status.state) === 'complete')) return ['idle', 'completed'];
   if (running >= desired) return desired ? ['good', 'running'] : ['idle', 'stopped'];
   if (!tasks.some((task) => ['bad', 'warn'].includes(taskStatus(task)[0]))) return ['busy', 'starting'];
@@ -138,4 +146,9 @@ export function nodeStatus(node) {
   return word(node.availability) === 'drain' ? ['idle', 'drained'] : ['good', 'ready'];
 }
 
-export const tasksByService = () => groupBy(state.tasks, (task) => task.serviceName);
+/** The tasks that say how a service is: no one-off commands, and of a job only the newest run. */
+export function tasksByService() {
+  const groups = groupBy(state.tasks.filter(({ run }) => !run || run.job), (task) => task.serviceName);
+  for (const [name, tasks] of groups) groups.set(name, tasks.filter((task) => !task.run || task === tasks[0]));
+  return groups;
+}

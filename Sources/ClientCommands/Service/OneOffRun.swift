@@ -1,0 +1,133 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// One task with a service's template: `service run` and `compose run`. Texts are as the user typed them.
+struct OneOffRun {
+  let service: String
+  let options: GlobalOptions
+  /// The deploy whose template the run gets, in place of the stored one. It is not carried out.
+  var declared: Warren_V1_ApplyServicesRequest?
+  var command: [String] = []
+  var entrypoint: String?
+  var env: [String] = []
+  var labels: [String] = []
+  var volumes: [String] = []
+  var publish: [String] = []
+  var user = ""
+  var workdir = ""
+  var servicePorts = false
+  var detach = false
+  var removes = false
+  var passesInput = true
+  var tty = false
+
+  /// - Returns: the command's exit status; 0 once a detached one has started.
+  func run(_ client: WarrenClient) async throws -> Int32 {
+    var request = try request()
+    let nodes = try await client.allNodes(options.callOptions).map { try ClusterNode(wire: $0) }
+    request.localNodeID = nodes.localNode?.rawValue ?? ""
+    let answer = try await client.call(needing: .commands) { [request] in
+      try await $0.startRun(request, options: options.callOptions)
+    }
+    try [Finding](wire: answer.findings).printAboutData()
+    let watch = RunWatch(client: client, options: options, first: answer.task)
+    do {
+      let task = try await watch.wait(until: detach ? .running : .starting)
+      printNotes(about: task, request)
+      if detach, task.status.state == .running || task.status.hasLastExit && task.status.lastExit.code >= 0 {
+        Terminal.line(task.id)
+        return 0
+      }
+      let code = task.status.state == .starting ? try await attach(watch) : try task.exitStatus(seen: nil)
+      if task.run.remove { await watch.end() }
+      return code
+    } catch {
+      await watch.end()
+      throw error
+    }
+  }
+
+  /// - Throws: `invalidArgument` for a value that cannot be read.
+  func request() throws -> Warren_V1_StartRunRequest {
+    var request = Warren_V1_StartRunRequest()
+    do {
+      request.overrides = try overrides().wire
+      request.ports = try publish.map { try RunText.port($0).wire }
+    } catch let error as ValueError {
+      throw WarrenError(.invalidArgument, "\(error)")
+    }
+    request.service = service
+    request.requestID = RequestRecord.ID.random().rawValue
+    if let declared { request.declared = declared }
+    request.servicePorts = servicePorts
+    request.attach = !detach
+    request.tty = tty
+    request.remove = removes
+    return request
+  }
+
+  private func overrides() throws -> ContainerSpec {
+    var container = ContainerSpec(image: "")
+    container.args = command
+    container.entrypoint = try entrypoint.map(RunText.entrypoint)
+    container.user = user
+    container.workingDirectory = workdir
+    let inherited = ProcessInfo.processInfo.environment
+    container.env = try env.compactMap { text in text.contains("=") ? text : inherited[text].map { "\(text)=\($0)" } }
+      .map(KeyValue.parseEnvironment)
+    for label in try labels.map(KeyValue.parseLabel) { container.labels[label.key] = label.value }
+    for text in volumes {
+      var mount = try RunText.mount(text) { URL(fileURLWithPath: $0).standardizedFileURL.path }
+      let scoped = "\(declared?.stack ?? "")_\(mount.source)"
+      if declared?.volumes.contains(where: { $0.name == scoped }) == true { mount.source = scoped }
+      container.mounts.append(mount)
+    }
+    return container
+  }
+
+  private func printNotes(about task: Warren_V1_Task, _ request: Warren_V1_StartRunRequest) {
+    // Users of Compose expect new anonymous volumes.
+    if declared == nil, !task.volumeNote.isEmpty {
+      Terminal.note(TextTable.singleLine("note: \(task.displayName) \(task.volumeNote)"))
+    }
+    let isElsewhere = task.nodeID != request.localNodeID
+    for mount in request.overrides.mounts where mount.kind == .bind && isElsewhere {
+      Terminal.note(TextTable.singleLine("warning: \(mount.source) is that of node \(task.nodeID), where the run is"))
+    }
+    for port in task.spec.ports where isElsewhere || !request.ports.contains(port) && !servicePorts {
+      Terminal.note("note: \(PortText.format(port)) is published on node \(task.nodeID)")
+    }
+  }
+
+  private func attach(_ watch: RunWatch) async throws -> Int32 {
+    let attachment = RunAttachment(watch: watch, tty: tty, passesInput: passesInput)
+    let code = try await attachment.run()
+    // Its ports and data are free only then. The status holds even if no manager answers any more.
+    guard let task = try? await withDeadline(.seconds(30), { try await watch.wait(until: .complete) }) else {
+      return code
+    }
+    return try task.exitStatus(seen: code)
+  }
+}
+
+extension Warren_V1_Task {
+  /// Says why it has ended, unless its command did so by itself.
+  /// - Parameter seen: the status that an attached client has got.
+  fileprivate func exitStatus(seen: Int32?) throws -> Int32 {
+    let reason = status.message.isEmpty ? "it was stopped" : status.message
+    guard let seen, !status.lastExit.reason.hasPrefix(ExitStatus.couldNotStart) else {
+      let message = "\(displayName) could not start; \(reason)"
+      // As a shell does. The words are those of runc and crun.
+      guard reason.contains(/exec: "|executable file/) else { throw WarrenError(.failedPrecondition, message) }
+      Terminal.note(TextTable.singleLine("error: \(message)"))
+      return reason.contains(/not found|no such file/) ? 127 : 126
+    }
+    if status.state == .complete || reason.contains(/^(exited with \d+|killed by \S+)$/) { return seen }
+    Terminal.note(TextTable.singleLine("error: \(displayName) did not finish; \(reason)"))
+    return seen == 0 ? 1 : seen
+  }
+}

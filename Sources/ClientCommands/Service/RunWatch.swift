@@ -1,0 +1,61 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+/// Follows the task of one run.
+struct RunWatch {
+  let client: WarrenClient
+  let options: GlobalOptions
+  let first: Warren_V1_Task
+
+  /// - Returns: the task in that state or a later one.
+  func wait(until goal: TaskState) async throws -> Warren_V1_Task {
+    let name = first.displayName
+    do {
+      return try await untilInterrupted(with: WarrenError(.cancelled, "stopped waiting for \(name)")) {
+        guard let timeout = options.timeout else { return try await poll(until: goal) }
+        return try await withDeadline(timeout) { try await poll(until: goal) }
+      }
+    } catch is DeadlineExceeded {
+      throw WarrenError(.deadlineExceeded, "\(name) was not \(goal) in time; allow more with --timeout")
+    }
+  }
+
+  /// The node and the leader do the same by themselves, only later, so a failure here does not matter.
+  func end() async {
+    let request = Warren_V1_EndRunRequest.with {
+      $0.task = first.id
+      $0.remove = first.run.remove
+    }
+    var call = CallOptions.defaults
+    call.timeout = .seconds(5)
+    _ = try? await client.call { [call] in try await $0.endRun(request, options: call) }
+  }
+
+  private func poll(until goal: TaskState) async throws -> Warren_V1_Task {
+    let start = ContinuousClock.now
+    var task = first
+    var told: Set<String> = [""]
+    while try TaskStatus(wire: task.status).state < goal {
+      let isSlow = .now - start > .seconds(2)
+      if isSlow, told.insert(task.status.message).inserted {
+        Terminal.note(TextTable.singleLine("\(task.displayName): \(task.status.words)"))
+      }
+      try await Task.sleep(for: .milliseconds(isSlow ? 250 : 25))
+      let request = Warren_V1_GetTaskRequest.with { $0.id = first.id }
+      do {
+        task = try await client.call { try await $0.getTask(request, options: options.callOptions) }.task
+      } catch let error where ErrorKind(error) == .notFound {
+        guard task.status.state == .pending, !task.status.message.isEmpty else {
+          task.status.state = .shutdown
+          task.status.message = "it was removed"
+          return task
+        }
+        throw WarrenError(.failedPrecondition, "nothing was run; no node fits; \(task.status.message)")
+      }
+    }
+    return task
+  }
+}

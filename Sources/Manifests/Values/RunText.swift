@@ -1,0 +1,19 @@
+package import ClusterModel
+
+/// The values of the options of `run`, as `docker compose run` takes them.
+package enum RunText {
+  package static func entrypoint(_ text: String) throws -> [String] { try ShellWords.split(text) }
+
+  package static func port(_ text: String) throws -> PublishedPort { try PortText.parse(text) }
+
+  /// `[SOURCE:]TARGET[:OPTIONS]`.
+  /// - Parameter absolute: resolves a relative path.
+  package static func mount(_ text: String, absolute: (String) -> String) throws -> Mount {
+    let source = String(text.prefix { $0 != ":" })
+    if source == text, text.hasPrefix("/") { return Mount(kind: .volume, target: text) }
+    var mount = try MountText.parse(source.hasPrefix(".") ? absolute(source) + text.dropFirst(source.count) : text)
+    // An empty directory in place of a file that is to be read would only hide that it is on another machine.
+    mount.createsSource = mount.kind == .bind && !mount.readOnly
+    return mount
+  }
+}
