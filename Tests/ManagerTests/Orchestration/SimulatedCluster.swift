@@ -55,6 +55,9 @@ struct SimulatedCluster {
     now = end
   }
 
+  /// The clock is set, or no manager has led until then.
+  mutating func jump(to time: Timestamp) { now = time }
+
   /// What `ControlLoops` does when woken, until it has nothing to do.
   mutating func work() throws {
     for _ in 0..<100 {

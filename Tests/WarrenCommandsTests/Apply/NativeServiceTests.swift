@@ -38,6 +38,10 @@ import Testing
     ("log-max-size: 1m\nlog-max-files: 2", ["--log-max-size", "1m", "--log-max-files", "2"]),
     ("platform: linux/arm64\nplacement-pref: node.labels.a", ["--platform", "linux/arm64", "--placement-pref", "spread=node.labels.a"]),
     ("endpoint-mode: dnsrr\nstarts-after-completion: job", ["--endpoint-mode", "dnsrr", "--starts-after-completion", "job"]),
+    (
+      "schedule: '@daily'\ntime-zone: Europe/Berlin\njob-timeout: 1h",
+      ["--schedule", "@daily", "--time-zone", "Europe/Berlin", "--job-timeout", "1h"]
+    ),
     ("docker-api: true", ["--docker-api"]),
     ("network: service:vpn", ["--network", "service:vpn"]),
     ("pin: true", ["--pin"]), ("network-alias: [www]", ["--network-alias", "www"]),
