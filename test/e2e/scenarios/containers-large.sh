@@ -1,0 +1,6 @@
+# shellcheck shell=bash disable=SC2034
+# suite: test-all
+# The same with a dump that is larger than all buffers on its way.
+dump_megabytes=100
+# shellcheck source=/dev/null
+source "$E2E/scenarios/containers.sh"
