@@ -157,6 +157,71 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ControlServices" metadata.
+        package enum ControlServices: Sendable {
+            /// Request type for "ControlServices".
+            package typealias Input = Warren_V1_ControlServicesRequest
+            /// Response type for "ControlServices".
+            package typealias Output = Warren_V1_ControlServicesResponse
+            /// Descriptor for "ControlServices".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ControlServices",
+                type: .unary
+            )
+        }
+        /// Namespace for "Rebalance" metadata.
+        package enum Rebalance: Sendable {
+            /// Request type for "Rebalance".
+            package typealias Input = Warren_V1_RebalanceRequest
+            /// Response type for "Rebalance".
+            package typealias Output = Warren_V1_RebalanceResponse
+            /// Descriptor for "Rebalance".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "Rebalance",
+                type: .unary
+            )
+        }
+        /// Namespace for "StartRun" metadata.
+        package enum StartRun: Sendable {
+            /// Request type for "StartRun".
+            package typealias Input = Warren_V1_StartRunRequest
+            /// Response type for "StartRun".
+            package typealias Output = Warren_V1_StartRunResponse
+            /// Descriptor for "StartRun".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartRun",
+                type: .unary
+            )
+        }
+        /// Namespace for "AttachRun" metadata.
+        package enum AttachRun: Sendable {
+            /// Request type for "AttachRun".
+            package typealias Input = Warren_V1_ExecRequest
+            /// Response type for "AttachRun".
+            package typealias Output = Warren_V1_ExecResponse
+            /// Descriptor for "AttachRun".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "AttachRun",
+                type: .bidirectionalStreaming
+            )
+        }
+        /// Namespace for "EndRun" metadata.
+        package enum EndRun: Sendable {
+            /// Request type for "EndRun".
+            package typealias Input = Warren_V1_EndRunRequest
+            /// Response type for "EndRun".
+            package typealias Output = Warren_V1_EndRunResponse
+            /// Descriptor for "EndRun".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "EndRun",
+                type: .unary
+            )
+        }
         /// Namespace for "DeleteService" metadata.
         package enum DeleteService: Sendable {
             /// Request type for "DeleteService".
@@ -363,6 +428,58 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
                 method: "Exec",
                 type: .bidirectionalStreaming
+            )
+        }
+        /// Namespace for "CopyFromTask" metadata.
+        package enum CopyFromTask: Sendable {
+            /// Request type for "CopyFromTask".
+            package typealias Input = Warren_V1_CopyFromTaskRequest
+            /// Response type for "CopyFromTask".
+            package typealias Output = Warren_V1_CopyFromTaskResponse
+            /// Descriptor for "CopyFromTask".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CopyFromTask",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "CopyToTask" metadata.
+        package enum CopyToTask: Sendable {
+            /// Request type for "CopyToTask".
+            package typealias Input = Warren_V1_CopyToTaskRequest
+            /// Response type for "CopyToTask".
+            package typealias Output = Warren_V1_CopyToTaskResponse
+            /// Descriptor for "CopyToTask".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CopyToTask",
+                type: .clientStreaming
+            )
+        }
+        /// Namespace for "ListProcesses" metadata.
+        package enum ListProcesses: Sendable {
+            /// Request type for "ListProcesses".
+            package typealias Input = Warren_V1_ListProcessesRequest
+            /// Response type for "ListProcesses".
+            package typealias Output = Warren_V1_ListProcessesResponse
+            /// Descriptor for "ListProcesses".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListProcesses",
+                type: .unary
+            )
+        }
+        /// Namespace for "SignalTask" metadata.
+        package enum SignalTask: Sendable {
+            /// Request type for "SignalTask".
+            package typealias Input = Warren_V1_SignalTaskRequest
+            /// Response type for "SignalTask".
+            package typealias Output = Warren_V1_SignalTaskResponse
+            /// Descriptor for "SignalTask".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "SignalTask",
+                type: .unary
             )
         }
         /// Namespace for "ListUsage" metadata.
@@ -884,6 +1001,11 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ChangeRollout.descriptor,
             ApplyServices.descriptor,
             CheckDeploy.descriptor,
+            ControlServices.descriptor,
+            Rebalance.descriptor,
+            StartRun.descriptor,
+            AttachRun.descriptor,
+            EndRun.descriptor,
             DeleteService.descriptor,
             GetService.descriptor,
             ListServices.descriptor,
@@ -900,6 +1022,10 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetTask.descriptor,
             WatchTasks.descriptor,
             Exec.descriptor,
+            CopyFromTask.descriptor,
+            CopyToTask.descriptor,
+            ListProcesses.descriptor,
+            SignalTask.descriptor,
             ListUsage.descriptor,
             LoadImage.descriptor,
             PullImage.descriptor,
@@ -1132,6 +1258,94 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_CheckDeployRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CheckDeployResponse>
+
+        /// Handle the "ControlServices" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ControlServicesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ControlServicesResponse` messages.
+        func controlServices(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ControlServicesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ControlServicesResponse>
+
+        /// Handle the "Rebalance" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RebalanceRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_RebalanceResponse` messages.
+        func rebalance(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RebalanceRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RebalanceResponse>
+
+        /// Handle the "StartRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartRunRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartRunResponse` messages.
+        func startRun(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartRunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartRunResponse>
+
+        /// Handle the "AttachRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+        /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+        /// > minute; an empty message keeps it alive.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ExecRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ExecResponse` messages.
+        func attachRun(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ExecRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse>
+
+        /// Handle the "EndRun" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_EndRunRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_EndRunResponse` messages.
+        func endRun(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_EndRunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EndRunResponse>
 
         /// Handle the "DeleteService" method.
         ///
@@ -1385,6 +1599,74 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ExecRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse>
+
+        /// Handle the "CopyFromTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CopyFromTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CopyFromTaskResponse` messages.
+        func copyFromTask(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CopyFromTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyFromTaskResponse>
+
+        /// Handle the "CopyToTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CopyToTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CopyToTaskResponse` messages.
+        func copyToTask(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CopyToTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyToTaskResponse>
+
+        /// Handle the "ListProcesses" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListProcessesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListProcessesResponse` messages.
+        func listProcesses(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListProcessesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListProcessesResponse>
+
+        /// Handle the "SignalTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Signals the first process of a running task. A repeated call signals it again.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_SignalTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_SignalTaskResponse` messages.
+        func signalTask(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_SignalTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SignalTaskResponse>
 
         /// Handle the "ListUsage" method.
         ///
@@ -2166,6 +2448,94 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_CheckDeployResponse>
 
+        /// Handle the "ControlServices" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ControlServicesResponse` message.
+        func controlServices(
+            request: GRPCCore.ServerRequest<Warren_V1_ControlServicesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ControlServicesResponse>
+
+        /// Handle the "Rebalance" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_RebalanceResponse` message.
+        func rebalance(
+            request: GRPCCore.ServerRequest<Warren_V1_RebalanceRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_RebalanceResponse>
+
+        /// Handle the "StartRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartRunResponse` message.
+        func startRun(
+            request: GRPCCore.ServerRequest<Warren_V1_StartRunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartRunResponse>
+
+        /// Handle the "AttachRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+        /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+        /// > minute; an empty message keeps it alive.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ExecRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ExecResponse` messages.
+        func attachRun(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ExecRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse>
+
+        /// Handle the "EndRun" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EndRunRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_EndRunResponse` message.
+        func endRun(
+            request: GRPCCore.ServerRequest<Warren_V1_EndRunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_EndRunResponse>
+
         /// Handle the "DeleteService" method.
         ///
         /// - Parameters:
@@ -2418,6 +2788,74 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ExecRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse>
+
+        /// Handle the "CopyFromTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CopyFromTaskRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_CopyFromTaskResponse` messages.
+        func copyFromTask(
+            request: GRPCCore.ServerRequest<Warren_V1_CopyFromTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyFromTaskResponse>
+
+        /// Handle the "CopyToTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CopyToTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_CopyToTaskResponse` message.
+        func copyToTask(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CopyToTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_CopyToTaskResponse>
+
+        /// Handle the "ListProcesses" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListProcessesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListProcessesResponse` message.
+        func listProcesses(
+            request: GRPCCore.ServerRequest<Warren_V1_ListProcessesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListProcessesResponse>
+
+        /// Handle the "SignalTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Signals the first process of a running task. A repeated call signals it again.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SignalTaskRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_SignalTaskResponse` message.
+        func signalTask(
+            request: GRPCCore.ServerRequest<Warren_V1_SignalTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_SignalTaskResponse>
 
         /// Handle the "ListUsage" method.
         ///
@@ -3197,6 +3635,95 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_CheckDeployResponse
 
+        /// Handle the "ControlServices" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ControlServicesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ControlServicesResponse` to respond with.
+        func controlServices(
+            request: Warren_V1_ControlServicesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ControlServicesResponse
+
+        /// Handle the "Rebalance" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RebalanceRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_RebalanceResponse` to respond with.
+        func rebalance(
+            request: Warren_V1_RebalanceRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_RebalanceResponse
+
+        /// Handle the "StartRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartRunRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartRunResponse` to respond with.
+        func startRun(
+            request: Warren_V1_StartRunRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartRunResponse
+
+        /// Handle the "AttachRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+        /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+        /// > minute; an empty message keeps it alive.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Warren_V1_ExecRequest` messages.
+        ///   - response: A response stream of `Warren_V1_ExecResponse` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func attachRun(
+            request: GRPCCore.RPCAsyncSequence<Warren_V1_ExecRequest, any Swift.Error>,
+            response: GRPCCore.RPCWriter<Warren_V1_ExecResponse>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "EndRun" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_EndRunRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_EndRunResponse` to respond with.
+        func endRun(
+            request: Warren_V1_EndRunRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_EndRunResponse
+
         /// Handle the "DeleteService" method.
         ///
         /// - Parameters:
@@ -3452,6 +3979,75 @@ extension Warren_V1_WarrenAPI {
             response: GRPCCore.RPCWriter<Warren_V1_ExecResponse>,
             context: GRPCCore.ServerContext
         ) async throws
+
+        /// Handle the "CopyFromTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CopyFromTaskRequest` message.
+        ///   - response: A response stream of `Warren_V1_CopyFromTaskResponse` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func copyFromTask(
+            request: Warren_V1_CopyFromTaskRequest,
+            response: GRPCCore.RPCWriter<Warren_V1_CopyFromTaskResponse>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "CopyToTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Warren_V1_CopyToTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_CopyToTaskResponse` to respond with.
+        func copyToTask(
+            request: GRPCCore.RPCAsyncSequence<Warren_V1_CopyToTaskRequest, any Swift.Error>,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_CopyToTaskResponse
+
+        /// Handle the "ListProcesses" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListProcessesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListProcessesResponse` to respond with.
+        func listProcesses(
+            request: Warren_V1_ListProcessesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListProcessesResponse
+
+        /// Handle the "SignalTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Signals the first process of a running task. A repeated call signals it again.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_SignalTaskRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_SignalTaskResponse` to respond with.
+        func signalTask(
+            request: Warren_V1_SignalTaskRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_SignalTaskResponse
 
         /// Handle the "ListUsage" method.
         ///
@@ -4179,6 +4775,61 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ControlServices.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ControlServicesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ControlServicesResponse>(),
+            handler: { request, context in
+                try await self.controlServices(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.Rebalance.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RebalanceRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RebalanceResponse>(),
+            handler: { request, context in
+                try await self.rebalance(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartRun.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartRunRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartRunResponse>(),
+            handler: { request, context in
+                try await self.startRun(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.AttachRun.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ExecRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ExecResponse>(),
+            handler: { request, context in
+                try await self.attachRun(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.EndRun.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EndRunRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EndRunResponse>(),
+            handler: { request, context in
+                try await self.endRun(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.DeleteService.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteServiceRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteServiceResponse>(),
@@ -4349,6 +5000,50 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ExecResponse>(),
             handler: { request, context in
                 try await self.exec(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CopyFromTask.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CopyFromTaskRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CopyFromTaskResponse>(),
+            handler: { request, context in
+                try await self.copyFromTask(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CopyToTask.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CopyToTaskRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CopyToTaskResponse>(),
+            handler: { request, context in
+                try await self.copyToTask(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListProcesses.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListProcessesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListProcessesResponse>(),
+            handler: { request, context in
+                try await self.listProcesses(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.SignalTask.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SignalTaskRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SignalTaskResponse>(),
+            handler: { request, context in
+                try await self.signalTask(
                     request: request,
                     context: context
                 )
@@ -4899,6 +5594,50 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         return GRPCCore.StreamingServerResponse(single: response)
     }
 
+    package func controlServices(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ControlServicesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ControlServicesResponse> {
+        let response = try await self.controlServices(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func rebalance(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RebalanceRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RebalanceResponse> {
+        let response = try await self.rebalance(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startRun(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartRunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartRunResponse> {
+        let response = try await self.startRun(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func endRun(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_EndRunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EndRunResponse> {
+        let response = try await self.endRun(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
     package func deleteService(
         request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteServiceRequest>,
         context: GRPCCore.ServerContext
@@ -5062,6 +5801,50 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
             context: context
         )
         return response
+    }
+
+    package func copyFromTask(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CopyFromTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyFromTaskResponse> {
+        let response = try await self.copyFromTask(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func copyToTask(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CopyToTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyToTaskResponse> {
+        let response = try await self.copyToTask(
+            request: request,
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listProcesses(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListProcessesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListProcessesResponse> {
+        let response = try await self.listProcesses(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func signalTask(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_SignalTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SignalTaskResponse> {
+        let response = try await self.signalTask(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
     }
 
     package func listUsage(
@@ -5627,6 +6410,75 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         )
     }
 
+    package func controlServices(
+        request: GRPCCore.ServerRequest<Warren_V1_ControlServicesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ControlServicesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ControlServicesResponse>(
+            message: try await self.controlServices(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func rebalance(
+        request: GRPCCore.ServerRequest<Warren_V1_RebalanceRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_RebalanceResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_RebalanceResponse>(
+            message: try await self.rebalance(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startRun(
+        request: GRPCCore.ServerRequest<Warren_V1_StartRunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartRunResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartRunResponse>(
+            message: try await self.startRun(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func attachRun(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ExecRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_ExecResponse>(
+            metadata: [:],
+            producer: { writer in
+                try await self.attachRun(
+                    request: request.messages,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func endRun(
+        request: GRPCCore.ServerRequest<Warren_V1_EndRunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_EndRunResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_EndRunResponse>(
+            message: try await self.endRun(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
     package func deleteService(
         request: GRPCCore.ServerRequest<Warren_V1_DeleteServiceRequest>,
         context: GRPCCore.ServerContext
@@ -5844,6 +6696,62 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
                 )
                 return [:]
             }
+        )
+    }
+
+    package func copyFromTask(
+        request: GRPCCore.ServerRequest<Warren_V1_CopyFromTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_CopyFromTaskResponse> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_CopyFromTaskResponse>(
+            metadata: [:],
+            producer: { writer in
+                try await self.copyFromTask(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func copyToTask(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CopyToTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_CopyToTaskResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_CopyToTaskResponse>(
+            message: try await self.copyToTask(
+                request: request.messages,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listProcesses(
+        request: GRPCCore.ServerRequest<Warren_V1_ListProcessesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListProcessesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListProcessesResponse>(
+            message: try await self.listProcesses(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func signalTask(
+        request: GRPCCore.ServerRequest<Warren_V1_SignalTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_SignalTaskResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_SignalTaskResponse>(
+            message: try await self.signalTask(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
         )
     }
 
@@ -6606,6 +7514,119 @@ extension Warren_V1_WarrenAPI {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CheckDeployResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "ControlServices" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ControlServicesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ControlServicesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func controlServices<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ControlServicesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ControlServicesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ControlServicesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ControlServicesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Rebalance" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RebalanceRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RebalanceResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func rebalance<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RebalanceRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RebalanceRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RebalanceResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RebalanceResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartRunRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartRunResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startRun<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartRunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartRunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartRunResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRunResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AttachRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+        /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+        /// > minute; an empty message keeps it alive.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_ExecRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_ExecRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ExecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func attachRun<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_ExecRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ExecRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ExecResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "EndRun" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EndRunRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EndRunRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EndRunResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func endRun<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EndRunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EndRunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EndRunResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EndRunResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "DeleteService" method.
         ///
         /// - Parameters:
@@ -6937,6 +7958,94 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ExecResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CopyFromTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CopyFromTaskRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CopyFromTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CopyFromTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func copyFromTask<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CopyFromTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CopyFromTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CopyFromTaskResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_CopyFromTaskResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CopyToTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_CopyToTaskRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_CopyToTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CopyToTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func copyToTask<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_CopyToTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CopyToTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CopyToTaskResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CopyToTaskResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListProcesses" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListProcessesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListProcessesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListProcessesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listProcesses<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListProcessesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListProcessesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListProcessesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListProcessesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SignalTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Signals the first process of a running task. A repeated call signals it again.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SignalTaskRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_SignalTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SignalTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func signalTask<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_SignalTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SignalTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SignalTaskResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SignalTaskResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListUsage" method.
@@ -8082,6 +9191,172 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "ControlServices" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ControlServicesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ControlServicesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func controlServices<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ControlServicesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ControlServicesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ControlServicesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ControlServicesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ControlServices.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "Rebalance" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RebalanceRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RebalanceResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func rebalance<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RebalanceRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RebalanceRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RebalanceResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RebalanceResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.Rebalance.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartRunRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartRunResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startRun<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartRunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartRunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartRunResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRunResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartRun.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AttachRun" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+        /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+        /// > minute; an empty message keeps it alive.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_ExecRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_ExecRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ExecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func attachRun<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_ExecRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ExecRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ExecResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.bidirectionalStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.AttachRun.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "EndRun" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EndRunRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EndRunRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EndRunResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func endRun<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EndRunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EndRunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EndRunResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EndRunResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.EndRun.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "DeleteService" method.
         ///
         /// - Parameters:
@@ -8578,6 +9853,136 @@ extension Warren_V1_WarrenAPI {
             try await self.client.bidirectionalStreaming(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.Exec.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CopyFromTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CopyFromTaskRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CopyFromTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CopyFromTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func copyFromTask<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CopyFromTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CopyFromTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CopyFromTaskResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_CopyFromTaskResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CopyFromTask.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CopyToTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Warren_V1_CopyToTaskRequest` messages.
+        ///   - serializer: A serializer for `Warren_V1_CopyToTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_CopyToTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func copyToTask<Result>(
+            request: GRPCCore.StreamingClientRequest<Warren_V1_CopyToTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CopyToTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_CopyToTaskResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CopyToTaskResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.clientStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CopyToTask.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListProcesses" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListProcessesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListProcessesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListProcessesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listProcesses<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListProcessesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListProcessesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListProcessesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListProcessesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListProcesses.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "SignalTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Signals the first process of a running task. A repeated call signals it again.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SignalTaskRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_SignalTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SignalTaskResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func signalTask<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_SignalTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SignalTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SignalTaskResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SignalTaskResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.SignalTask.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -10083,6 +11488,147 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "ControlServices" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ControlServicesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func controlServices<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ControlServicesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ControlServicesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.controlServices(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ControlServicesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ControlServicesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rebalance" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RebalanceRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func rebalance<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RebalanceRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RebalanceResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.rebalance(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RebalanceRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RebalanceResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartRun" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartRunRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startRun<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartRunRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRunResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startRun(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartRunRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartRunResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AttachRun" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+    /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+    /// > minute; an empty message keeps it alive.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Warren_V1_ExecRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func attachRun<Result>(
+        request: GRPCCore.StreamingClientRequest<Warren_V1_ExecRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.attachRun(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ExecRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ExecResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EndRun" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_EndRunRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func endRun<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_EndRunRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EndRunResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.endRun(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EndRunRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EndRunResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DeleteService" method.
     ///
     /// - Parameters:
@@ -10501,6 +12047,116 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ExecRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ExecResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CopyFromTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CopyFromTaskRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func copyFromTask<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CopyFromTaskRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_CopyFromTaskResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.copyFromTask(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CopyFromTaskRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CopyFromTaskResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CopyToTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Warren_V1_CopyToTaskRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func copyToTask<Result>(
+        request: GRPCCore.StreamingClientRequest<Warren_V1_CopyToTaskRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CopyToTaskResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.copyToTask(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CopyToTaskRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CopyToTaskResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListProcesses" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListProcessesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listProcesses<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListProcessesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListProcessesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listProcesses(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListProcessesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListProcessesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SignalTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Signals the first process of a running task. A repeated call signals it again.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_SignalTaskRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func signalTask<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_SignalTaskRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SignalTaskResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.signalTask(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SignalTaskRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SignalTaskResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -11848,6 +13504,168 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "ControlServices" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stops, starts or restarts containers in their tasks. CheckDeploy says when that is done. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func controlServices<Result>(
+        _ message: Warren_V1_ControlServicesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ControlServicesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ControlServicesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.controlServices(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Rebalance" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Moves surplus tasks without data to emptier nodes, as rollouts. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func rebalance<Result>(
+        _ message: Warren_V1_RebalanceRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RebalanceResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RebalanceRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.rebalance(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartRun" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts a task beside the service's own, which runs once and gets none of its traffic. Needs feature level 8.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startRun<Result>(
+        _ message: Warren_V1_StartRunRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRunResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartRunRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startRun(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AttachRun" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The input and output of an attached run, whose process waits for this call in the state STARTING. Of `start` only
+    /// > `task` and `size` count. The run is stopped when the call ends early, or its open request stream is silent for a
+    /// > minute; an empty message keeps it alive.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func attachRun<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Warren_V1_ExecRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ExecResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Warren_V1_ExecRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.attachRun(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EndRun" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func endRun<Result>(
+        _ message: Warren_V1_EndRunRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EndRunResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_EndRunRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.endRun(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DeleteService" method.
     ///
     /// - Parameters:
@@ -12330,6 +14148,133 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             producer: producer
         )
         return try await self.exec(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CopyFromTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > A tar archive of a path in a running or stopped task's container. It is whole only if the call ends with OK.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func copyFromTask<Result>(
+        _ message: Warren_V1_CopyFromTaskRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_CopyFromTaskResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CopyFromTaskRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.copyFromTask(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CopyToTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Unpacks a tar archive there. Each file is replaced in one step; a call that fails may have replaced some.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func copyToTask<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Warren_V1_CopyToTaskRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_CopyToTaskResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Warren_V1_CopyToTaskRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.copyToTask(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListProcesses" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listProcesses<Result>(
+        _ message: Warren_V1_ListProcessesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListProcessesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListProcessesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listProcesses(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SignalTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Signals the first process of a running task. A repeated call signals it again.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func signalTask<Result>(
+        _ message: Warren_V1_SignalTaskRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SignalTaskResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_SignalTaskRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.signalTask(
             request: request,
             options: options,
             onResponse: handleResponse

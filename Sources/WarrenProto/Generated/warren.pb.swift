@@ -5745,6 +5745,12 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
   /// needs feature level 6
   package var relativeMounts: [Warren_V1_RelativeMount] = []
 
+  /// These need feature level 8, and apply only to a stack.
+  package var recreate: Bool = false
+
+  /// a new service is created stopped, and a stopped one stays so
+  package var noStart: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5867,6 +5873,9 @@ package nonisolated struct Warren_V1_CheckDeployRequest: Sendable {
 
   /// a task that fits no node is not a failure
   package var waitForNodes: Bool = false
+
+  /// A container only has to have started, unless another service waits for it. Needs feature level 8.
+  package var untilStarted: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -16156,7 +16165,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16168,6 +16177,8 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.relativeMounts) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.recreate) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
       default: break
       }
     }
@@ -16190,6 +16201,12 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if !self.relativeMounts.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.relativeMounts, fieldNumber: 4)
     }
+    if self.recreate != false {
+      try visitor.visitSingularBoolField(value: self.recreate, fieldNumber: 5)
+    }
+    if self.noStart != false {
+      try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16198,6 +16215,8 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs.version != rhs.version {return false}
     if lhs.position != rhs.position {return false}
     if lhs.relativeMounts != rhs.relativeMounts {return false}
+    if lhs.recreate != rhs.recreate {return false}
+    if lhs.noStart != rhs.noStart {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16373,7 +16392,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CheckDeployRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0\u{3}until_started\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16384,6 +16403,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.serviceIds) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.waitForNodes) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.untilStarted) }()
       default: break
       }
     }
@@ -16403,6 +16423,9 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
     if self.waitForNodes != false {
       try visitor.visitSingularBoolField(value: self.waitForNodes, fieldNumber: 3)
     }
+    if self.untilStarted != false {
+      try visitor.visitSingularBoolField(value: self.untilStarted, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16410,6 +16433,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
     if lhs.serviceIds != rhs.serviceIds {return false}
     if lhs._since != rhs._since {return false}
     if lhs.waitForNodes != rhs.waitForNodes {return false}
+    if lhs.untilStarted != rhs.untilStarted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
