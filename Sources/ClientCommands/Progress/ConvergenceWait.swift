@@ -126,7 +126,9 @@ struct ConvergenceWait {
       printer.show(name: progress.name, done: 0, of: left, count: "\(left) \(left == 1 ? "task" : "tasks") left", reason: reason)
     } else {
       let (running, desired) = (progress.running(now: now), progress.desired)
-      printer.show(name: progress.name, done: running, of: desired, count: "\(running)/\(desired) running", reason: reason)
+      let hasEnded = progress.monitor > .zero && running > 0 && progress.wanted.allSatisfy(\.status.state.isTerminal)
+      let count = "\(running)/\(desired) \(hasEnded ? "ended" : "running")"
+      printer.show(name: progress.name, done: running, of: desired, count: count, reason: reason)
     }
   }
 

@@ -44,9 +44,10 @@ extension StoreView {
     try StartOrder.refuseCycle(from: service.spec.name) { self.service(named: $0)?.spec.startsAfter ?? [] }
   }
 
-  /// An update waits only for a dependency that is being created or updated too.
+  /// An update waits only for a dependency that is being created or updated too, or whose update has failed.
   private func isReady(_ other: ClusterService, for service: ClusterService, as name: String) -> Bool {
-    let isChanging = service.spec.task.followsCompose && (other.waitsToStart || other.rollout?.state == .running)
+    let isUpdating = other.rollout.map { $0.state == .running || $0.isPausedByFailure } ?? false
+    let isChanging = service.spec.task.followsCompose && (other.waitsToStart || isUpdating)
     guard service.waitsToStart || isChanging else { return true }
     let needsHealth = !service.spec.startsAfterStart.contains(name)
     return hasStarted(other) { task in

@@ -11,7 +11,7 @@ extension StoreTransaction {
     var service = old
     try service.requireChangeable()
     service.request(action, grace: grace)
-    for var task in view.tasks(ofService: service.id) where task.desiredState == .running {
+    for task in view.tasks(ofService: service.id) where task.desiredState == .running {
       let node = task.nodeID.flatMap(view.node)
       if let node, node.description.featureLevel < .commands, action != .start {
         throw WarrenError(
@@ -19,14 +19,30 @@ extension StoreTransaction {
           "\(task.displayName) is on node \(node.id), whose version cannot \(action) it; nothing was changed; "
             + "upgrade that node")
       }
-      guard task.hasGivenUp, !service.control.isStopped else { continue }
-      // A task that has ended never runs again, so its slot gets a new one.
-      task.desiredState = .shutdown
-      task.retiredAt = now
-      try put(task)
+      if task.hasGivenUp, !service.control.isStopped { try runAgain(task, now: now) }
     }
     if action != .start { try stopJobRuns(of: service, now: now) }
     if service != old { try put(service) }
+  }
+
+  /// A deploy retries what has failed, and starts a server again that has exited with 0. A job that has succeeded
+  /// runs again only when it changes.
+  mutating func startEndedTasks(of service: ClusterService, now: Timestamp) throws {
+    let spec = service.spec
+    let isJob =
+      !spec.task.followsCompose || spec.task.restart.condition == .none
+      || view.services.contains { $0.spec.startsAfterCompletion.contains(spec.name) }
+    for task in view.tasks(ofService: service.id) where task.desiredState == .running && !service.isRolling {
+      if task.status.state == .failed || task.status.state == .complete && !isJob { try runAgain(task, now: now) }
+    }
+  }
+
+  /// A task that has ended never runs again, so its slot gets a new one.
+  private mutating func runAgain(_ ended: ClusterTask, now: Timestamp) throws {
+    var task = ended
+    task.desiredState = .shutdown
+    task.retiredAt = now
+    try put(task)
   }
 
   /// Notes what a service's tag means now. A service that does not exist yet, or has another image, needs no note:

@@ -198,7 +198,10 @@ package struct Deploy: Sendable {
         new.update(to: new.spec.task, force: true, at: now)
         new.imageDigests[new.revision] = old.imageDigests[old.revision]
       }
-      if declared.starts { new.request(.start) }
+      if declared.starts {
+        new.request(.start)
+        try transaction.startEndedTasks(of: new, now: now)
+      }
     }
     // The deploy as a whole was decided on what there was.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }

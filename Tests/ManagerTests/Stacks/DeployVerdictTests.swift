@@ -136,6 +136,27 @@ import Testing
     #expect(outcome == "fails")
   }
 
+  @Test(arguments: [TaskState.complete, .failed], [RestartPolicy.Condition.onFailure, .none])
+  mutating func aDeployStartsWhatHasEndedButAFinishedJob(state: TaskState, restart: RestartPolicy.Condition) throws {
+    try add("web") { $0.task.restart.condition = restart }
+    try report("web") { $0.state = state }
+    let service = cluster.services[0]
+    try cluster.update { try $0.startEndedTasks(of: service, now: .epoch) }
+    try cluster.work()
+    #expect((task("web") == nil) == (state == .complete && restart == .none))
+  }
+
+  @Test mutating func aFailedUpdateHoldsItsDependants() throws {
+    try add("db")
+    try add("web") { $0.startsAfter = ["db"] }
+    try run("db")
+    try run("web")
+    try redeploy()
+    try report("db") { $0.state = .shutdown }
+    try crash("db", times: 5)
+    #expect(cluster.services[0].rollout?.state == .paused && task("web")?.desiredState == .running)
+  }
+
   @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
     try add("db")
     try crash("db", times: 2)
