@@ -15,7 +15,7 @@ struct TaskRow: ListDisplayable {
     return [
       task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
       status.address.isEmpty ? "-" : status.address,
-      ([occasion, explanation] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
+      ([occasion, explanation, copyNote] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
     ]
   }
 
@@ -32,6 +32,14 @@ struct TaskRow: ListDisplayable {
     guard task.status.state == .running else { return node.runtimeProblem }
     let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address
     return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote
+  }
+
+  /// After a drain or a failover, edits that were made since the deploy are missing.
+  private var copyNote: String {
+    guard task.status.state == .running,
+      let path = task.spec.container.options.livePaths.first(where: { $0.nodeID != task.nodeID })
+    else { return "" }
+    return "\(path.target) is a copy from the last deploy; the original is on \(path.nodeID)"
   }
 
   static func rows(_ tasks: [Warren_V1_Task], nodes: [Warren_V1_Node]) -> [TaskRow] {

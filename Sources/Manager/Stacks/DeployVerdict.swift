@@ -14,6 +14,8 @@ package struct DeployVerdict {
 
   /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
   static let placementGrace = Duration.seconds(5)
+  /// How long a dependency without a check may take to serve. MySQL's first start takes half a minute.
+  static let uncheckedStart = Duration.seconds(45)
 
   /// At most one for each service.
   package private(set) var failures: [Problem] = []
@@ -151,7 +153,13 @@ package struct DeployVerdict {
 
   /// Whether it failed before a service that it may need was up: one that it starts after, or any that still pulls.
   private func mayHaveLackedAnother(_ task: ClusterTask, of service: ClusterService) -> Bool {
-    services.contains { other in
+    let needed = services.filter { service.spec.startsAfter.contains($0.spec.name) }.flatMap(currentTasks)
+    if needed.allSatisfy({ $0.readinessCheck == nil }),
+      needed.contains(where: { $0.status.isUp && $0.ranFrom + Self.uncheckedStart > task.meta.updatedAt })
+    {
+      return true
+    }
+    return services.contains { other in
       if other.id == service.id { return false }
       let tasks = currentTasks(of: other)
       guard service.spec.startsAfter.contains(other.spec.name) else {

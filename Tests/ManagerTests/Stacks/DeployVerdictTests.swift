@@ -157,6 +157,17 @@ import Testing
     #expect(cluster.services[0].rollout?.state == .paused && task("web")?.desiredState == .running)
   }
 
+  @Test mutating func aDependencyWithoutACheckGetsTimeToServe() throws {
+    try add("db")
+    try addWeb(after: "db")
+    try run("db")
+    try crash("web", times: 6)
+    #expect(outcome == "waits")
+    try cluster.advance(DeployVerdict.uncheckedStart)
+    try crash("web")
+    #expect(outcome == "fails")
+  }
+
   @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
     try add("db")
     try crash("db", times: 2)
