@@ -13,9 +13,10 @@ struct StackDelete: AsyncParsableCommand {
       note: "Volumes are kept. Nothing external is deleted. Once begun, the managers finish it without this command."),
     aliases: ["rm", "remove", "down"])
 
-  @Argument(help: "Names of stacks.") var names: [String]
+  @Argument(help: "Names of stacks (default: the one that 'stack deploy' would use here).") var names: [String] = []
   @Flag(help: "Also move their volumes to the trash. The data of paths is always kept.") var volumes = false
   @Flag(help: "With --volumes: delete the data at once, not to the trash.") var now = false
+  @OptionGroup var lookup: StackLookup
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -27,6 +28,7 @@ struct StackDelete: AsyncParsableCommand {
   }
 
   func run() async throws {
+    let names = names.isEmpty ? [try lookup.name()] : names
     try await options.withClient { client in
       do {
         let operations = try await client.deleteStacks(names, withVolumes: volumes, now: now, options.callOptions)
@@ -36,7 +38,7 @@ struct StackDelete: AsyncParsableCommand {
         }
         if let failure { throw failure }
       } catch let error as WarrenError where error.reason == .managersTooOld && !waiting.detach {
-        try await deleteMemberByMember(client)
+        try await deleteMemberByMember(names, client)
       }
     }
   }
@@ -53,7 +55,7 @@ struct StackDelete: AsyncParsableCommand {
     return operation.failure?.error
   }
 
-  private func deleteMemberByMember(_ client: WarrenClient) async throws {
+  private func deleteMemberByMember(_ names: [String], _ client: WarrenClient) async throws {
     // A wrong name is reported before anything is deleted.
     var stacks: [StackMembers] = []
     for name in names { stacks.append(try await StackMembers(name, client, options)) }

@@ -9,13 +9,15 @@ struct StackLogs: AsyncParsableCommand {
     commandName: "logs", abstract: "Show the logs of a stack.",
     discussion: example("warren stack logs shop --tail 20", "warren stack logs -f shop web db"))
 
-  @Argument(help: "Name of the stack.") var name: String
+  @Argument(help: ArgumentHelp(StackLookup.nameHelp)) var name: String?
   @Argument(help: "Only these services, as the Compose file names them.") var services: [String] = []
   @OptionGroup var logs: LogOptions
+  @OptionGroup var lookup: StackLookup
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
+    let name = try name ?? lookup.name()
     let all = try await options.withClient { try await $0.services(ofStack: name, options.callOptions) }.map(\.spec.name)
     let chosen = try services.map { service in
       if let found = ["\(name)_\(service)", service].first(where: all.contains) { return found }

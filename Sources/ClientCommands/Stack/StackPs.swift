@@ -7,13 +7,15 @@ struct StackPs: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "ps", abstract: "List the tasks of a stack.", discussion: example("warren stack ps shop --watch"))
 
-  @Argument(help: "Name of the stack.") var name: String
+  @Argument(help: ArgumentHelp(StackLookup.nameHelp)) var name: String?
   @Flag(name: .shortAndLong, help: "Show tasks that were replaced or stopped, too.") var all = false
+  @OptionGroup var lookup: StackLookup
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
+    let name = try name ?? lookup.name()
     try await options.withClient { client in
       try await watching.show(client, kinds: [.task, .node]) {
         let services = try await client.services(ofStack: name, options.callOptions)

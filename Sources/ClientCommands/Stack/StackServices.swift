@@ -6,12 +6,14 @@ struct StackServices: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "services", abstract: "List the services of a stack.", discussion: example("warren stack services shop"))
 
-  @Argument(help: "Name of the stack.") var name: String
+  @Argument(help: ArgumentHelp(StackLookup.nameHelp)) var name: String?
+  @OptionGroup var lookup: StackLookup
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
+    let name = try name ?? lookup.name()
     try await options.withClient { client in
       try await watching.show(client, kinds: [.service, .task]) {
         let services = try await client.services(ofStack: name, options.callOptions)
