@@ -12,11 +12,12 @@ struct ApplyPlan {
     var old: ClusterService?
     /// The same, as the managers answered.
     var answer: Warren_V1_Service?
-    var takesPulledImage = false
+    /// Its tasks are replaced whatever the spec says: on request, or for a pulled image.
+    var isForced = false
 
     /// Whether it is so already.
     var isNothing: Bool {
-      guard let old, !old.deleting, !takesPulledImage else { return false }
+      guard let old, !old.deleting, !isForced else { return false }
       var same = wanted
       // In whichever case it is written.
       same.name = old.spec.name
@@ -31,7 +32,7 @@ struct ApplyPlan {
       if isNothing { return "\(old.spec.name) stays as it is.\n" }
       var spec = wanted
       spec.name = old.spec.name
-      let lines = try RolloutPlan(of: old, to: spec, force: takesPulledImage).text(tasks: tasks)
+      let lines = try RolloutPlan(of: old, to: spec, force: isForced).text(tasks: tasks)
         .split(separator: "\n")
       return "\(old.spec.name) changes:\n" + lines.map { "  \($0)\n" }.joined()
     }
@@ -134,7 +135,7 @@ struct ApplyPlan {
     for (index, service) in zip(changes.indices, preview.services) {
       changes[index].wanted = try ServiceSpec(wire: service.spec)
       let wasPulled = changes[index].old?.pulledDigest.isEmpty == false
-      changes[index].takesPulledImage = wasPulled && service.pulledDigest.isEmpty
+      changes[index].isForced = request.changes[index].recreate || wasPulled && service.pulledDigest.isEmpty
     }
   }
 }

@@ -11,6 +11,8 @@ struct DeployReport {
   let isText: Bool
   /// The command that undoes it, if there is one.
   var wayBack: String?
+  /// Waits for rollouts, and otherwise only until the containers have started.
+  var untilStarted = false
 
   static func printChanges(_ changes: [String]) {
     for change in changes { Terminal.line(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
@@ -32,6 +34,7 @@ struct DeployReport {
     if waits {
       let jobs = Set(results.flatMap(\.service.spec.startsAfterCompletion))
       var pending = results.filter { !$0.isThere || jobs.contains($0.service.spec.name) }
+      if untilStarted { pending.removeAll { !$0.isRolling } }
       for finding in findings where finding.kind == .updated && finding.object.kind == .service {
         let name = finding.object.name
         pending.removeAll { $0.service.spec.name == name }
@@ -48,7 +51,8 @@ struct DeployReport {
       if ofStack.isEmpty {
         try await progress()
       } else {
-        let verdict = VerdictWait(client: client, options: options, services: ofStack, wayBack: wayBack)
+        let verdict = VerdictWait(
+          client: client, options: options, services: ofStack, wayBack: wayBack, untilStarted: untilStarted)
         try await verdict.wait(showing: progress)
       }
       let changed = results.filter { !$0.wasNothing }.map(\.service)

@@ -28,14 +28,16 @@ struct DeployTarget {
   var keepsDataRecords: Bool { nodes.managersSupport(.dataRecords) }
 
   /// - Parameter images: the images that were built, by service.
-  func adapt(_ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions) throws -> Adapted {
+  func adapt(
+    _ declared: DocumentSet, images: [String: String], _ deploying: DeployOptions, scope: DeployScope? = nil
+  ) throws -> Adapted {
     var adapted = try adaptPaths(of: declared)
     var set = adapted.set
     var warnings: [String] = []
     let builders = Dictionary(declared.services.filter { $0.build != nil }.map { ($0.spec.task.container.image, $0) }) {
       first, _ in first
     }
-    for (index, service) in declared.services.enumerated() {
+    for (index, service) in declared.services.enumerated() where scope?.names.contains(service.spec.name) != false {
       var spec = set.services[index].spec
       if let image = builtImage(of: service, among: builders, images) {
         (spec.task.container.image, spec.task.container.options.pullPolicy) = (image, .never)
@@ -44,12 +46,16 @@ struct DeployTarget {
         guard deploying.dryRun else { throw WarrenError(.invalidArgument, message) }
         warnings.append(message)
       }
-      if set.stack != nil { warnings += avoidOwnPorts(&spec) }
+      if set.stack != nil {
+        warnings += avoidOwnPorts(&spec)
+        if service.statedPullPolicy == nil { keepPullPolicy(of: &spec) }
+      }
       if set.stack == nil, service.isFromCompose, let old = services[spec.name]?.service.spec { warnings += Self.follow(old, &spec) }
       set.services[index].spec = spec
     }
     adapted.set = set
     adapted.warnings = warnings
+    scope?.narrow(&adapted, deployed: services.mapValues(\.service.spec))
     return adapted
   }
 
@@ -80,6 +86,14 @@ struct DeployTarget {
     guard let builder, let build = builder.build else { return nil }
     let earlier = services[builder.spec.name]?.service.spec.task.container.image
     return images[builder.spec.name] ?? (earlier?.hasPrefix(build.repository + ":") == true ? earlier : nil)
+  }
+
+  /// `stack deploy` and `compose up` have different defaults, and changing between them must replace no task.
+  private func keepPullPolicy(of spec: inout ServiceSpec) {
+    guard let old = services[spec.name]?.service.spec.task.container, old.image == spec.task.container.image,
+      old.options.pullPolicy != .never, spec.task.container.options.pullPolicy != .never
+    else { return }
+    spec.task.container.options.pullPolicy = old.options.pullPolicy
   }
 
   /// A port that Warren holds on some node cannot be open on all, but it can on the others.

@@ -12,6 +12,13 @@ struct Deployment {
   let options: GlobalOptions
   let format: OutputOptions
   var prunes = false
+  var scope: DeployScope?
+
+  struct Committed {
+    let response: Warren_V1_ApplyServicesResponse
+    let results: [ApplyResult]
+    let findings: [Finding]
+  }
 
   /// Another change in between is not overwritten, but read and decided on anew.
   private static let tries = 5
@@ -19,21 +26,36 @@ struct Deployment {
   private var isText: Bool { format.output == .table && !format.quiet }
 
   func run() async throws {
-    try reportFindings()
-    let useLocal = try deploying.useLocal.map(source(named:))
+    try check()
     try await options.withClient { client in
       let nodes = try await client.allNodes(options.callOptions).map { try ClusterNode(wire: $0) }
-      if !useLocal.isEmpty { try FeatureLevel.dataRecords.require(ofManagersAmong: nodes) }
+      if !deploying.useLocal.isEmpty { try FeatureLevel.dataRecords.require(ofManagersAmong: nodes) }
       var images: [String: String] = [:]
       if deploying.build, !deploying.dryRun { images = try await ImageBuilder(client: client, options: options).build(declared.services, nodes) }
-      for attempt in 1... {
-        let target = try await DeployTarget(declared, nodes: nodes, prunes: prunes, client, options.callOptions)
-        do {
-          let plan = try await makePlan(target, images: images, useLocal: useLocal, isQuiet: attempt > 1, client)
-          if deploying.dryRun { return try await show(plan, client) }
-          return try await apply(plan, client)
-        } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries {}
+      try await withPlan(nodes: nodes, images: images, client) { plan in
+        if deploying.dryRun { try await show(plan, client) } else { try await apply(plan, client) }
       }
+    }
+  }
+
+  /// Reports what can be found without a cluster.
+  func check() throws {
+    try reportFindings()
+    _ = try deploying.useLocal.map(source(named:))
+  }
+
+  /// Plans again when `body` meets a conflict.
+  /// - Parameter images: the images that were built, by service.
+  func withPlan<Value>(
+    nodes: [ClusterNode], images: [String: String], _ client: WarrenClient, _ body: (ApplyPlan) async throws -> Value
+  ) async throws -> Value {
+    let useLocal = try deploying.useLocal.map(source(named:))
+    var attempt = 1
+    while true {
+      let target = try await DeployTarget(declared, nodes: nodes, prunes: prunes, client, options.callOptions)
+      do {
+        return try await body(makePlan(target, images: images, useLocal: useLocal, isQuiet: attempt > 1, client))
+      } catch let error where ErrorKind(error) == .conflict && attempt < Self.tries { attempt += 1 }
     }
   }
 
@@ -59,18 +81,19 @@ struct Deployment {
         + "leave \(count == 1 ? "it" : "them") out, or apply the rest with --ignore-unsupported")
   }
 
-  private static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
+  static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
     for finding in Set(findings).sorted() { Terminal.note(TextTable.singleLine(prefix + finding.description)) }
   }
 
   private func makePlan(
     _ target: DeployTarget, images: [String: String], useLocal: [String], isQuiet: Bool, _ client: WarrenClient
   ) async throws -> ApplyPlan {
-    let adapted = try target.adapt(declared, images: images, deploying)
+    let adapted = try target.adapt(declared, images: images, deploying, scope: scope)
     let set = adapted.set
     try set.requiredFeatureLevel.require(ofManagersAmong: target.nodes)
     var plan = ApplyPlan(set, seeds: adapted.seeds, target: target)
     plan.add(adapted.paths, useLocal: useLocal)
+    scope?.mark(&plan.request, of: declared)
     if prunes { plan.request.pruneStack = set.stack ?? "" }
     if target.nodes.managersSupport(.operations) { plan.request.stack = set.stack ?? "" }
     if !isQuiet {
@@ -83,13 +106,14 @@ struct Deployment {
     request.dryRun = true
     try plan.setPreview(try await send(request, client))
     let orphans = plan.findings.filter { $0.kind == .orphaned }.map(\.object.name).joined(separator: ", ")
-    if !isQuiet, set.stack != nil, !orphans.isEmpty {
-      Terminal.note("warning: the file no longer has \(orphans); --prune deletes what it does not have")
+    if !isQuiet, set.stack != nil, !orphans.isEmpty, scope?.reportsOrphans != false {
+      let flag = scope == nil ? "--prune" : "--remove-orphans"
+      Terminal.note("warning: the file no longer has \(orphans); \(flag) deletes what it does not have")
     }
     return plan
   }
 
-  private func show(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
+  func show(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
     let data = plan.findings.filter(\.isAboutData)
     if isText {
       for change in plan.changes {
@@ -113,7 +137,7 @@ struct Deployment {
     try await LocalFileSender(client: client, options: options).preview(plan, isText: isText)
   }
 
-  private func apply(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
+  func commit(_ plan: ApplyPlan, _ client: WarrenClient) async throws -> Committed {
     var response = plan.preview
     var findings = plan.findings
     response.services = plan.changes.compactMap(\.answer)
@@ -133,11 +157,17 @@ struct Deployment {
     findings.printAboutData()
     for warning in plan.otherWarnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
     let results = zip(plan.changes, response.services).map { ApplyResult(change: $0, service: $1) }
+    return Committed(response: response, results: results, findings: findings)
+  }
+
+  private func apply(_ plan: ApplyPlan, _ client: WarrenClient) async throws {
+    let committed = try await commit(plan, client)
+    let response = committed.response
     var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
     if response.previousDeploy != 0 { report.wayBack = declared.stack.map { "warren stack rollback \($0)" } }
     if isText { DeployReport.printChanges(plan.preview.changes) } else { try write(response) }
-    report.printServices(results)
-    try await report.finish(results, findings: findings, operation: response.operationID)
+    report.printServices(committed.results)
+    try await report.finish(committed.results, findings: committed.findings, operation: response.operationID)
     if prunes, let stack = declared.stack, plan.request.stack.isEmpty {
       try await StackMembers(stack, client, options).prune(keeping: plan.request, waits: !waiting.detach, isText: isText)
     }

@@ -8,6 +8,10 @@ import WarrenAPI
 struct ImageBuilder {
   let client: WarrenClient
   let options: GlobalOptions
+  /// For the builder, after those of the file.
+  var flags: [String] = []
+  /// Build arguments that override those of the file.
+  var variables: [String: String] = [:]
 
   private static let tools = ["docker", "podman", "buildah"]
 
@@ -16,17 +20,20 @@ struct ImageBuilder {
     let builds = services.compactMap { service in service.build.map { (service.spec.name, $0) } }
     if builds.isEmpty { return [:] }
     guard let tool = Self.tools.first(where: LocalProgram.isInstalled) else {
-      throw WarrenError(.failedPrecondition, "--build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
+      throw WarrenError(
+        .failedPrecondition,
+        "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
     }
-    let workers = nodes.filter { $0.roles.contains(.worker) && $0.state == .ready }
+    let workers = nodes.readyWorkers
     guard let node = workers.first(where: \.runsTasksOnThisMachine) ?? workers.first else {
       throw WarrenError(.failedPrecondition, "no node that runs tasks is ready to take the images; see 'warren node list'")
     }
     var images: [String: String] = [:]
+    let inventory = await ImageInventory(of: nodes, client)
     for (name, build) in builds {
       Terminal.note("Building \(name) with \(tool)")
       images[name] = try await LocalProgram.withTemporaryDirectory { directory in
-        let image = try await Self.build(build, of: name, with: tool, in: directory)
+        let image = try await self.build(build, of: name, with: tool, in: directory, inventory)
         _ = try await client.loadImages(try ArchiveFile("\(directory)/image.tar"), on: node.id.rawValue, options.streamOptions)
         return image
       }
@@ -35,17 +42,20 @@ struct ImageBuilder {
   }
 
   /// Leaves `image.tar` in the directory.
-  private static func build(_ build: ImageBuild, of service: String, with tool: String, in directory: String) async throws -> String {
+  private func build(
+    _ build: ImageBuild, of service: String, with tool: String, in directory: String, _ inventory: ImageInventory
+  ) async throws -> String {
     let what = "build the image of \(service)"
-    let variables = try BuildArguments(build.variables, inherited: ProcessInfo.processInfo.environment)
+    let values = build.variables.merging(self.variables) { $1 }
+    let variables = try BuildArguments(values, inherited: ProcessInfo.processInfo.environment)
     var environment = variables.environment
     // An attestation has the time of the build, and with Docker's containerd store it is part of the image's id.
     // Unlike --provenance=false, the variable does no harm to a Docker without buildx.
     environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1"
-    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments + variables.flags
+    var arguments = ["build", "--iidfile=\(directory)/id"] + build.arguments + flags + variables.flags
     // Docker's format keeps a HEALTHCHECK. With cached layers the same sources give the same id, but buildah 1.28 reuses
     // an ENV step when an argument in it has changed.
-    if tool != "docker" { arguments += ["--format=docker", "--layers=\(build.variables.isEmpty)"] }
+    if tool != "docker" { arguments += ["--format=docker", "--layers=\(values.isEmpty)"] }
     // The id that buildx reports is that of the image's configuration, by which the containerd store finds nothing.
     let temporaryName = tool == "docker" ? "\(build.repository):building-\(UUID())" : nil
     if let temporaryName { arguments.append("--tag=\(temporaryName)") }
@@ -55,7 +65,8 @@ struct ImageBuilder {
     }
     try await LocalProgram.run(tool, arguments + [build.context], environment: environment, to: what)
     let id = String(try String(contentsOfFile: "\(directory)/id", encoding: .utf8).trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
-    let (image, archive) = ("\(build.repository):\(id.prefix(12))", "\(directory)/image.tar")
+    let image = inventory.reference(forBuild: String(id.prefix(12)), of: build.repository)
+    let archive = "\(directory)/image.tar"
     try await LocalProgram.run(tool, ["tag", temporaryName ?? id, image], to: what)
     if let temporaryName { try await LocalProgram.run(tool, ["rmi", temporaryName], to: what) }
     try await LocalProgram.run(

@@ -12,6 +12,7 @@ struct VerdictWait {
   let services: [Warren_V1_Service]
   /// The command that undoes the whole deploy, if there is one.
   let wayBack: String?
+  var untilStarted = false
 
   private enum Input: Sendable {
     case verdict(Warren_V1_CheckDeployResponse)
@@ -76,6 +77,7 @@ struct VerdictWait {
     var request = Warren_V1_CheckDeployRequest()
     request.serviceIds = services.map(\.id)
     request.waitForNodes = options.timeout != nil
+    request.untilStarted = untilStarted
     while true {
       do {
         let verdict = try await client.call { [request] in try await $0.checkDeploy(request) }
@@ -103,5 +105,5 @@ struct VerdictWait {
 }
 
 extension Warren_V1_DeployProblem {
-  fileprivate var text: String { "\(name) \(message)" }
+  var text: String { "\(name) \(message)" }
 }

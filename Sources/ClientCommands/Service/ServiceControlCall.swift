@@ -9,6 +9,8 @@ struct ServiceControlCall {
   let options: GlobalOptions
   /// Until the containers have stopped, or until they are up as after a deploy.
   var waits = true
+  /// Waits only until the containers have started, healthy or not.
+  var untilStarted = false
 
   /// - Parameter grace: in place of each service's stop timeout.
   @discardableResult
@@ -24,7 +26,9 @@ struct ServiceControlCall {
     let services = try await client.call(needing: .commands) {
       try await $0.controlServices(request, options: options.callOptions)
     }.services
-    if waits { try await VerdictWait(client: client, options: options, services: services, wayBack: nil).wait {} }
+    var verdict = VerdictWait(client: client, options: options, services: services, wayBack: nil)
+    verdict.untilStarted = untilStarted
+    if waits { try await verdict.wait {} }
     return services
   }
 

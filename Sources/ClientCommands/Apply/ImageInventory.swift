@@ -1,0 +1,54 @@
+import ClusterModel
+import GRPCCore
+import OCI
+import WarrenAPI
+import WarrenProto
+
+/// The images on the nodes that answer.
+struct ImageInventory {
+  var images: [Warren_V1_Image] = []
+
+  /// One for each node that has it.
+  func copies(of reference: String) -> [Warren_V1_Image] {
+    guard let wanted = try? ImageReference(reference) else { return [] }
+    return images.filter { (try? ImageReference($0.reference)) == wanted }
+  }
+
+  /// The image that the last build of a service has loaded.
+  func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
+    var builds = images
+    // The deployed one may be on a node that is down, and must not give way to an older build.
+    if let deployed, copies(of: deployed.spec.task.container.image).isEmpty {
+      var image = Warren_V1_Image()
+      image.reference = deployed.spec.task.container.image
+      image.createdAt = deployed.hasRollout ? deployed.rollout.startedAt : deployed.meta.createdAt
+      builds.append(image)
+    }
+    return builds.filter { $0.reference.hasPrefix(repository + ":") }
+      .max { Timestamp(wire: $0.createdAt) < Timestamp(wire: $1.createdAt) }?.reference
+  }
+
+  /// A name keeps the time of its first load. So a build that returns to an earlier image needs a new name to be last.
+  func reference(forBuild id: String, of repository: String) -> String {
+    let plain = "\(repository):\(id)"
+    if let last = lastBuild(of: repository), last.hasPrefix(plain) { return last }
+    let taken = Set(images.map(\.reference))
+    guard taken.contains(plain) else { return plain }
+    return (2...).lazy.map { "\(plain)-\($0)" }.first { !taken.contains($0) } ?? plain
+  }
+}
+
+extension ImageInventory {
+  init(of nodes: [ClusterNode], _ client: WarrenClient) async {
+    var options = CallOptions.defaults
+    options.timeout = .seconds(20)
+    let lists = await withTaskGroup(of: [Warren_V1_Image]?.self) { [options] group in
+      for node in nodes.readyWorkers {
+        let request = Warren_V1_ListImagesRequest.with { $0.nodeID = node.id.rawValue }
+        group.addTask { try? await client.call { try await $0.listImages(request, options: options) }.images }
+      }
+      return await group.reduce(into: [Warren_V1_Image]()) { $0 += $1 ?? [] }
+    }
+    self.init(images: lists)
+  }
+}
