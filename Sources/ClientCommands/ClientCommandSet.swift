@@ -4,6 +4,7 @@ package import ArgumentParser
 package enum ClientCommandSet {
   package static var topLevel: [any ParsableCommand.Type] {
     [
+      ComposeGroup.self,
       StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
       VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,
       OperationCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,

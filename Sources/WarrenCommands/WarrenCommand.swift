@@ -9,7 +9,7 @@ struct WarrenCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "warren",
     abstract: "Runs containers on a cluster of machines at the edge.",
-    discussion: example("warren cluster init --detach", "warren stack deploy -c compose.yaml shop", "warren stack ps shop"),
+    discussion: example("warren cluster init --detach", "warren compose up -d", "warren compose ps"),
     version: "warren \(WarrenVersion.current)",
     groupedSubcommands: [
       CommandGroup(name: "Running Warren", subcommands: [ClusterCommand.self] + NodeCommandSet.topLevel),

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientCommands
 import CommandKit
 import Glibc
 import NodeCommands
@@ -10,7 +11,7 @@ package enum WarrenMain {
     // A reader that went away ends no work: see `Terminal.write`.
     signal(SIGPIPE, SIG_IGN)
     do {
-      var command = try await WarrenCommand.asyncParseAsRoot(arguments)
+      var command = try await parse(arguments)
       if var command = command as? any AsyncParsableCommand {
         try await command.run()
       } else {
@@ -21,7 +22,14 @@ package enum WarrenMain {
       let outcome = ExitCodes.outcome(of: error, root: WarrenCommand.self)
       let priority = outcome.code != 0 ? JournalPrefix.error : ""
       if let message = outcome.message { Terminal.line(priority + message, to: outcome.code == 0 ? .output : .error) }
-      _exit(Terminal.exitCode(after: outcome.code))
+      let isCompose = arguments.first == "compose" && !(error is ExitCode)
+      _exit(Terminal.exitCode(after: isCompose ? ComposeCommandLine.exitCode(for: outcome.code) : outcome.code))
     }
+  }
+
+  static func parse(_ typed: [String]) async throws -> any ParsableCommand {
+    let arguments = try ComposeCommandLine.normalized(typed)
+    if let error = UnknownVerb.error(in: arguments, root: WarrenCommand.self) { throw error }
+    return try await WarrenCommand.asyncParseAsRoot(arguments)
   }
 }

@@ -12,18 +12,25 @@ struct DeployScope {
   /// No deployed service gets another template.
   var keepsTemplates = false
   var starts = true
+  /// A new service does not wait for dependencies outside the scope, which may be stopped.
+  var skipsDependencies = false
   var reportsOrphans = true
   /// Volumes of the file that are needed although no service in the scope mounts them.
   var extraVolumes: Set<String> = []
 
-  func narrow(_ adapted: inout DeployTarget.Adapted, deployed: [String: ServiceSpec]) {
+  func narrow(_ adapted: inout DeployTarget.Adapted, deployed: [String: ClusterService]) {
     var set = adapted.set
     set.services.removeAll { !names.contains($0.spec.name) }
     set.disabledServices = []
     var changing: [String: Int] = [:]
     for (index, service) in set.services.enumerated() {
+      if skipsDependencies, deployed[service.spec.name]?.waitsToStart != false {
+        for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+          set.services[index].spec[keyPath: list].removeAll { !names.contains($0) }
+        }
+      }
       if keepsTemplates, let old = deployed[service.spec.name] {
-        set.services[index].spec.task = old.task
+        set.services[index].spec.task = old.spec.task
       } else {
         changing[service.spec.name] = index
       }

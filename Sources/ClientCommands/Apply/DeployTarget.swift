@@ -55,7 +55,7 @@ struct DeployTarget {
     }
     adapted.set = set
     adapted.warnings = warnings
-    scope?.narrow(&adapted, deployed: services.mapValues(\.service.spec))
+    scope?.narrow(&adapted, deployed: services.mapValues(\.service))
     return adapted
   }
 

@@ -29,7 +29,7 @@ struct ImagePull: AsyncParsableCommand {
     Terminal.write(try Output.render(pulled, text: "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n", format: format.output))
   }
 
-  private static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws -> Warren_V1_Image? {
+  static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws -> Warren_V1_Image? {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     var image: Warren_V1_Image?

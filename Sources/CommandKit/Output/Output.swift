@@ -36,7 +36,7 @@ package enum Output {
     }
   }
 
-  static func json(_ message: some Message) throws -> String {
+  package static func json(_ message: some Message) throws -> String {
     // Its fields come in a random order otherwise.
     if let object = message as? Google_Protobuf_Struct {
       let fields = object.fields.sorted { $0.key < $1.key }

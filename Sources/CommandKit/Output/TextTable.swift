@@ -2,7 +2,7 @@ import WarrenAPI
 
 /// Columns aligned by spaces. Cells are never cut: scripts read names and ids from them.
 package enum TextTable {
-  static func render(header: [String], rows: [[String]], bold: Bool = false) -> String {
+  package static func render(header: [String], rows: [[String]], bold: Bool = false) -> String {
     let rows = rows.map { $0.map(singleLine) }
     let widths = header.indices.map { column in ([header] + rows).map { width($0[column]) }.max() ?? 0 }
     func line(_ cells: [String]) -> String {

@@ -1,0 +1,74 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct ComposeDown: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "down", abstract: "Stop and delete the services and their networks.",
+    discussion: example(
+      "warren compose down", "warren compose down --volumes --remove-orphans",
+      note: "Volumes are kept without -v. External volumes and the data of paths are always kept."))
+
+  @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
+  @Flag(name: .shortAndLong, help: "Also move the services' volumes to the trash.") var volumes = false
+  @Flag(help: "Also delete the services that the file no longer has.") var removeOrphans = false
+  @OptionGroup var stopping: StopTimeout
+  @OptionGroup(title: "Project") var common: ProjectOptions
+
+  func run() async throws {
+    let files = try ProjectFiles.ifAny(common, naming: services)
+    let project = try files?.project ?? Project(withoutFiles: common)
+    let options = project.options
+    let takesOrphans = try removeOrphans || files?.isOn("COMPOSE_REMOVE_ORPHANS") == true
+    let declared = volumes ? try files?.declared() : nil
+    try await options.withClient { client in
+      let all = try await project.deployed(withOrphans: true, client)
+      let chosen = Set(try await project.deployed(services, client).map(\.id))
+      let leaving = all.filter {
+        chosen.contains($0.id) || services.isEmpty && $0.wasNeverStarted
+          || takesOrphans && project.outline != nil && project.entry(project.key($0.spec.name)) == nil
+      }
+      let isWhole = services.isEmpty && leaving.count == all.count
+      var choice = VolumeChoice(stack: project.name, takesAll: files == nil && services.isEmpty)
+      choice.add(try leaving.filter { !$0.wasNeverStarted }.map { try ServiceSpec(wire: $0.spec) }, named: files == nil)
+      let specs = declared?.services.map(\.spec) ?? []
+      choice.add(specs.filter { services.isEmpty || services.contains(project.key($0.name)) })
+      choice.externals = Set(declared?.externals.filter { $0.kind == .volume }.map(\.name) ?? [])
+      let own = volumes ? try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack) : []
+      // The managers can finish it alone only if no volume of the stack has to stay.
+      let takesAllVolumes = volumes && isWhole && own.allSatisfy(choice.contains)
+      if let grace = stopping.grace { try await project.control(.stop, leaving, grace: grace, client) }
+      if isWhole {
+        try await deleteStack(project, withVolumes: takesAllVolumes, client)
+      } else {
+        try await project.delete(leaving, client)
+      }
+      if services.isEmpty, !isWhole {
+        let names = all.filter { !leaving.contains($0) }.map(\.spec.name).joined(separator: ", ")
+        Terminal.notes(["the networks and \(names) stay; --remove-orphans and --profile '*' include them"])
+      }
+      guard volumes, !takesAllVolumes else { return }
+      let rest = try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack)
+      try await client.finish(rest, options.callOptions) { choice.contains($0) && $0.services.isEmpty }
+    }
+  }
+
+  private func deleteStack(_ project: Project, withVolumes: Bool, _ client: WarrenClient) async throws {
+    let options = project.options
+    let operations: [Warren_V1_Operation]
+    do {
+      operations = try await client.deleteStacks(
+        [project.name], withVolumes: withVolumes, now: false, options.callOptions)
+    } catch  where ErrorKind(error) == .notFound { return Terminal.notes(["project \(project.name) is not deployed"]) }
+    for started in operations {
+      let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
+      // Otherwise it would call volumes kept that are deleted next.
+      if withVolumes == volumes { operation.printCleanup(isText: false) }
+      try operation.requireSuccess()
+    }
+    Terminal.note("✓ Stack deleted: \(project.name)")
+  }
+}

@@ -1,0 +1,33 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+
+struct ComposeExec: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "exec", abstract: "Run a command in a running container.",
+    discussion: example(
+      "warren compose exec web sh", "warren compose exec -T db psql -U postgres <dump.sql",
+      note: "It passes standard input on, and exits with the command's status."))
+
+  @Argument(help: "The service.") var service: String
+  @Argument(help: "The command and its arguments.") var command: [String]
+  @Option(help: "Number of the replica (default: the first that runs).") var index: Int?
+  @OptionGroup var process: ProcessOptions
+  @OptionGroup(title: "Project") var common: ProjectOptions
+
+  func run() async throws {
+    let project = try Project(common, naming: [service])
+    let status = try await project.options.withClient { client in
+      let task = try await project.runningContainer(of: service, index: index, client).task
+      var session = ExecSession(service: task.serviceName, command: Array(command.trimmingPrefix(["--"])))
+      session.choice = .task(task.id.rawValue)
+      session.env = ProcessOptions.assignments(process.env)
+      session.user = process.user
+      session.workdir = process.workdir
+      session.tty = process.usesTerminal
+      session.passesInput = !process.noInteractive
+      return try await session.run(client: client, options: project.options)
+    }
+    throw ExitCode(status)
+  }
+}

@@ -1,0 +1,68 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Glibc
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct ComposeLogs: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "logs", abstract: "Show what the containers wrote.",
+    discussion: example(
+      "warren compose logs", "warren compose logs -f --tail 20 web",
+      note: "'warren stack logs' also has the logs of replaced containers."))
+
+  @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
+  @Flag(name: .shortAndLong, help: "Follow new lines until the containers have exited.") var follow = false
+  @Option(name: [.customShort("n"), .long], help: "Only this many lines from the end of each log.") var tail = "all"
+  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: Self.time)
+  var since: Google_Protobuf_Timestamp?
+  @Option(help: "Only lines before a time or an age.", transform: Self.time) var until: Google_Protobuf_Timestamp?
+  @Option(help: "Only the replica with this number.") var index: UInt32?
+  @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
+  @Flag(help: "Print lines without the container's name.") var noLogPrefix = false
+  @Flag(help: .hidden) var noColor = false
+  @OptionGroup(title: "Project") var common: ProjectOptions
+
+  /// Docker also takes a date alone and a time without a zone, both in local time, and seconds since 1970.
+  static func time(_ text: String) throws -> Google_Protobuf_Timestamp {
+    if let seconds = UInt32(text) { return .init(seconds: Int64(seconds), nanos: 0) }
+    let endings = ["Z", ":00Z", "T00:00:00Z"]
+    guard var time = endings.compactMap({ try? TimeText.parse(text + $0) }).first else {
+      return try TimeText.parse(text)
+    }
+    var seconds = time_t(time.seconds)
+    var local = tm()
+    localtime_r(&seconds, &local)
+    time.seconds -= Int64(local.tm_gmtoff)
+    return time
+  }
+
+  func validate() throws {
+    if tail != "all", Int(tail) == nil { throw ValidationError("--tail \(tail) is not a number of lines, or all") }
+  }
+
+  func run() async throws {
+    let project = try Project(common, naming: services)
+    try await project.options.withClient { client in
+      let deployed = try await project.deployed(services, client)
+      let tasks = try await client.allTasks(service: "", currentOnly: false, project.options.callOptions)
+      let hidden = Set(tasks.filter { $0.hasRun ? $0.isOneOff : $0.desiredState != .running }.map(\.id))
+      let end = until.map { Timestamp(wire: $0) }
+      var logs = ProjectLogs(project: project, services: deployed, hasPrefix: !noLogPrefix, hasTimestamps: timestamps)
+      if let count = UInt32(tail) { logs.request.tail = count }
+      if let since { logs.request.since = since }
+      logs.includes = { [index] entry in
+        if let end, Timestamp(wire: entry.at) > end { return false }
+        return !hidden.contains(entry.taskID) && (index == nil || entry.slot == index)
+      }
+      guard follow else { return try await logs.print() }
+      try await logs.follow {
+        try await ProjectWatch(project: project, services: deployed, client: client).run { _ in
+          end.map { Timestamp(wire: TimeText.now()) < $0 } ?? true
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenProto
+
+struct ComposeStart: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "start", abstract: "Start stopped containers, and those that they depend on.",
+    discussion: example("warren compose start", "warren compose start --wait web"))
+
+  @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
+  @OptionGroup var waiting: HealthWaitOptions
+  @OptionGroup(title: "Project") var common: ProjectOptions
+
+  func run() async throws {
+    var project = try Project(common, naming: services)
+    project.waitTimeout = waiting.timeout
+    let keys = project.outline == nil ? services : Array(try project.keys(services, withDependencies: true))
+    try await project.options.withClient { client in
+      let deployed = try await project.deployed(keys, client)
+      let missing = services.first { key in !deployed.contains { $0.spec.name == project.serviceName(key) } }
+      if missing != nil || deployed.isEmpty {
+        let subject = missing.map { "service \($0)" } ?? "project \(project.name)"
+        throw WarrenError(.notFound, "\(subject) has no container to start; use 'warren compose up -d'")
+      }
+      try await project.control(.start, deployed, untilHealthy: waiting.wait, client)
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct ComposeUp: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "up", abstract: "Create or update the services, and start them.",
+    discussion: example(
+      "warren compose up -d", "warren compose up -d --build web", "warren compose up --wait",
+      note: "Without -d it follows the logs, and Ctrl-C stops the services."))
+
+  @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
+  @Flag(name: .shortAndLong, help: "Return when the containers have started.") var detach = false
+  @OptionGroup var waiting: HealthWaitOptions
+  @Flag(help: "Replace the containers even if nothing has changed.") var forceRecreate = false
+  @Flag(help: "Also replace the containers of the dependencies.") var alwaysRecreateDeps = false
+  @Flag(help: "Replace no container, even if its configuration has changed.") var noRecreate = false
+  @Flag(help: "Create the services stopped.") var noStart = false
+  @Option(help: ArgumentHelp("Run this many replicas (repeatable).", valueName: "service=count"))
+  var scale: [String] = []
+  @Flag(help: "Show what would change, and change nothing.") var dryRun = false
+  // It never asks.
+  @Flag(name: .shortAndLong, help: .hidden) var yes = false
+  @OptionGroup var preparing: PreparationOptions
+  @OptionGroup(title: "Without --detach") var attaching: AttachOptions
+  @OptionGroup(title: "Project") var common: ProjectOptions
+
+  private var isAttached: Bool { !detach && !waiting.wait && !noStart }
+
+  func validate() throws {
+    _ = try replicas()
+    if noRecreate, forceRecreate || alwaysRecreateDeps {
+      throw ValidationError("--no-recreate contradicts --force-recreate and --always-recreate-deps; leave one out")
+    }
+    if !isAttached, attaching.aborts(on: 1) {
+      throw ValidationError("--exit-code-from and --abort-on-container-* cannot be combined with --detach or --wait")
+    }
+  }
+
+  private func replicas() throws -> [String: Int] {
+    try scale.reduce(into: [:]) { counts, text in
+      guard let match = text.wholeMatch(of: /(.+)=(\d+)/), let count = Int32(match.2) else {
+        throw ValidationError("--scale \(text) is not SERVICE=COUNT; use for example web=3")
+      }
+      counts[String(match.1)] = Int(count)
+    }
+  }
+
+  func scope(in project: Project) throws -> DeployScope {
+    _ = try project.keys(Array(replicas().keys) + attaching.namedServices)
+    let named = Set(try project.keys(services).map(project.serviceName))
+    let keys = try project.keys(services, withDependencies: !preparing.noDeps)
+    var scope = DeployScope(names: Set(keys.map(project.serviceName)), keepsTemplates: noRecreate, starts: !noStart)
+    scope.skipsDependencies = preparing.noDeps
+    if forceRecreate { scope.recreated = named }
+    if alwaysRecreateDeps { scope.recreated.formUnion(scope.names.subtracting(named)) }
+    return scope
+  }
+
+  func run() async throws {
+    var files = try ProjectFiles(common, naming: services)
+    files.project.waitTimeout = waiting.timeout
+    let project = files.project
+    let scope = try scope(in: project)
+    try await project.options.withClient { client in
+      let deploy = try await ProjectDeploy(
+        files, keys: Set(scope.names.map(project.key)), replicas: replicas(), preparing, isDryRun: dryRun, client)
+      if dryRun { return try await deploy.show(scope) }
+      let attached = isAttached ? try await AttachedUp(project, attaching, client) : nil
+      let committed = try await deploy.commit(scope)
+      if let attached { throw ExitCode(try await attached.run(committed.response.services, named: services)) }
+      if !noStart { try await deploy.wait(for: committed, untilHealthy: waiting.wait) }
+    }
+  }
+}

@@ -1,0 +1,47 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+
+/// Where the command line of Compose differs from Warren's.
+package enum ComposeCommandLine {
+  /// Compose's other commands, and the nearest thing to each.
+  private static let alternatives = [
+    "attach": "compose logs -f", "create": "compose up --no-start", "events": "events -f", "pause": "compose stop",
+    "rm": "compose down SERVICE", "scale": "compose up -d --scale SERVICE=N", "stats": "stats",
+    "unpause": "compose start", "volumes": "volume list", "wait": "compose up --exit-code-from SERVICE",
+    "watch": "compose up -d --build", "export": "compose cp SERVICE:/ -", "push": "compose build",
+  ]
+
+  private struct LeadingOptions: ParsableArguments {
+    @OptionGroup var common: ProjectOptions
+    @Flag var dryRun = false
+  }
+
+  /// Rewrites `compose …` as `compose VERB --name=value… -- ARGUMENT…`, which ArgumentParser cannot misread. It would
+  /// not tell the two `-f` of `-f FILE logs -f` apart. Other commands stay as they are.
+  package static func normalized(_ arguments: [String]) throws -> [String] {
+    guard arguments.first == "compose" else { return arguments }
+    var words = arguments.dropFirst()
+    var leading = try FlagTable(LeadingOptions.self, path: "warren compose").take(from: &words)[...]
+    guard let verb = words.popFirst() else { return ["compose"] + leading.filter { $0 == "--version" } }
+    if verb == "help" { return ["help", "compose"] + words }
+    if let other = alternatives[verb] {
+      throw WarrenError(.invalidArgument, "'compose \(verb)' is not supported; the nearest is 'warren \(other)'")
+    }
+    guard let command = ComposeGroup.subcommand(named: verb) else { return ["compose", verb] }
+    let table = try FlagTable(command, path: "warren compose \(verb)")
+    var options = try table.take(from: &leading) + table.take(from: &words)
+    var positionals: [String] = []
+    while let word = words.popFirst(), word != "--" {
+      positionals.append(word)
+      // All that follows the service is the container's command.
+      if verb == "exec" || verb == "run" { break }
+      options += try table.take(from: &words)
+    }
+    positionals += words
+    return ["compose", verb] + options + (positionals.isEmpty ? [] : ["--"] + positionals)
+  }
+
+  /// Compose has one status for all of its own errors.
+  package static func exitCode(for code: Int32) -> Int32 { code == 0 || code > 128 ? code : ExitCodes.failed }
+}

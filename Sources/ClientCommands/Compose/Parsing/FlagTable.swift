@@ -1,0 +1,80 @@
+import ArgumentParser
+import ClusterModel
+import Foundation
+
+/// The options of a command, read by the rules of Go's pflag as Compose does: `-n5`, `--tail -1`, `--rm=false`.
+struct FlagTable {
+  private struct Entry {
+    let name: String
+    let takesValue: Bool
+  }
+
+  /// What ArgumentParser tells tools about a command, so that no option is declared twice.
+  private struct ToolInfo: Decodable {
+    struct Name: Decodable {
+      let kind: String
+      let name: String
+    }
+    struct Argument: Decodable {
+      let kind: String
+      let names: [Name]?
+    }
+    struct Command: Decodable { let arguments: [Argument] }
+
+    let command: Command
+  }
+
+  private let path: String
+  /// By spelling. A command's own `-f` and `-p` replace these.
+  private var entries = [
+    "-f": Entry(name: "--file", takesValue: true), "-p": Entry(name: "--project-name", takesValue: true),
+    "--version": Entry(name: "--version", takesValue: false),
+  ]
+
+  /// - Parameter path: the command, for errors.
+  init(_ command: any ParsableArguments.Type, path: String) throws {
+    self.path = path
+    for argument in try JSONDecoder().decode(ToolInfo.self, from: Data(command._dumpHelp().utf8)).command.arguments {
+      let spellings = (argument.names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name }
+      guard let name = spellings.first(where: { $0.hasPrefix("--") }) else { continue }
+      for spelling in spellings { entries[spelling] = Entry(name: name, takesValue: argument.kind == "option") }
+    }
+  }
+
+  /// Removes the options at the front of `words`, and returns them under their long names.
+  func take(from words: inout ArraySlice<String>) throws(WarrenError) -> [String] {
+    var options: [String] = []
+    while var word = words.first, word.hasPrefix("-"), word != "-", word != "--" {
+      words.removeFirst()
+      while !word.isEmpty {
+        let spelling = String(word.hasPrefix("--") ? word.prefix { $0 != "=" } : word.prefix(2))
+        let rest = String(word.dropFirst(spelling.count))
+        guard let entry = entries[spelling] else { throw error("'\(path)' does not support the flag \(spelling)") }
+        word = ""
+        if entry.takesValue {
+          guard let value = rest.isEmpty ? words.popFirst() : String(rest.trimmingPrefix("=")) else {
+            throw error("the flag \(spelling) needs a value")
+          }
+          options += value.isEmpty ? [entry.name, ""] : ["\(entry.name)=\(value)"]
+        } else if rest.hasPrefix("=") {
+          guard let isOn = Self.boolean(String(rest.dropFirst())) else {
+            throw error("the flag \(spelling) takes only true or false")
+          }
+          options += [isOn ? entry.name : entries["--no" + entry.name.dropFirst()]?.name].compactMap(\.self)
+        } else {
+          options.append(entry.name)
+          if !rest.isEmpty { word = "-" + rest }
+        }
+      }
+    }
+    return options
+  }
+
+  static func boolean(_ text: String) -> Bool? {
+    ["1": true, "t": true, "true": true, "0": false, "f": false, "false": false][text.lowercased()]
+  }
+
+  private func error(_ text: String) -> WarrenError {
+    WarrenError(.invalidArgument, "\(text); nothing was changed; see '\(path) --help'")
+  }
+}

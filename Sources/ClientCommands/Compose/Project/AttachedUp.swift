@@ -1,0 +1,117 @@
+import ClusterModel
+import CommandKit
+import Manifests
+import ServiceLifecycle
+import SwiftProtobuf
+import UnixSignals
+import WarrenAPI
+import WarrenProto
+
+/// `up` without `--detach`: shows the logs until the containers have exited, and stops them at SIGINT or SIGTERM.
+struct AttachedUp: Sendable {
+  private let project: Project
+  private let attaching: AttachOptions
+  private let client: WarrenClient
+  /// By the managers' clock.
+  private let began: Google_Protobuf_Timestamp
+  private let earlierExits: [TaskID: Timestamp]
+
+  private struct Interrupted: Error {}
+
+  /// Call it before the deploy.
+  init(_ project: Project, _ attaching: AttachOptions, _ client: WarrenClient) async throws {
+    self.project = project
+    self.attaching = attaching
+    self.client = client
+    began = try await client.call { try await $0.checkDeploy(.init(), options: project.options.callOptions) }.checkedAt
+    earlierExits = try await project.containers(of: project.deployed([], client), client)
+      .reduce(into: [:]) { $0[$1.task.id] = $1.task.status.lastExit?.at }
+  }
+
+  /// - Parameter named: the keys on the command line.
+  /// - Returns: the exit status.
+  func run(_ services: [Warren_V1_Service], named: [String]) async throws -> Int32 {
+    let shown = services.filter { isShown(project.key($0.spec.name), named: named) }
+    var logs = ProjectLogs(project: project, services: shown)
+    logs.request.since = began
+    logs.hasPrefix = !attaching.noLogPrefix
+    logs.hasTimestamps = attaching.timestamps
+    return try await logs.follow {
+      var status: Int32?
+      do {
+        status = try await Self.untilSignal { try await watch(shown.isEmpty ? services : shown, among: services) }
+      } catch is Interrupted {
+        try await stop(services)
+        return ExitCodes.interrupted
+      }
+      if status != nil { try await stop(services) }
+      guard let key = attaching.exitCodeFrom else { return status ?? 0 }
+      let containers = try await project.containers(of: project.deployed([key], client), client)
+      return containers.first?.exitCode ?? ExitCodes.failed
+    }
+  }
+
+  private func isShown(_ key: String, named: [String]) -> Bool {
+    if attaching.noAttach.contains(key) { return false }
+    if !attaching.attach.isEmpty { return attaching.attach.contains(key) }
+    return project.entry(key)?.isAttached != false
+      && (named.isEmpty || named.contains(key) || attaching.attachDependencies)
+  }
+
+  /// - Returns: the status of the container whose exit stops the others; nil when all have exited by themselves.
+  private func watch(_ watched: [Warren_V1_Service], among services: [Warren_V1_Service]) async throws -> Int32? {
+    let jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
+    var exits = earlierExits
+    var status: Int32?
+    var isStarting = true
+    try await ProjectWatch(project: project, services: watched, client: client).run { containers in
+      for container in containers {
+        let task = container.task
+        guard let exit = task.status.lastExit, exit.at != exits[task.id], container.hasExitedOnce else { continue }
+        exits[task.id] = exit.at
+        Terminal.note("\(container.name.trimmingPrefix("\(project.name)-")) exited with code \(exit.code)")
+        let isAwaited = exit.code == 0 && jobs.contains(task.serviceName)
+        if status == nil, !isAwaited, attaching.aborts(on: exit.code) { status = exit.code }
+      }
+      if status == nil, isStarting { isStarting = try await checkStart(of: services) }
+      return status == nil
+    }
+    return status
+  }
+
+  /// - Returns: whether some container has yet to start.
+  /// - Throws: why one cannot.
+  private func checkStart(of services: [Warren_V1_Service]) async throws -> Bool {
+    let request = Warren_V1_CheckDeployRequest.with {
+      $0.serviceIds = services.map(\.id)
+      $0.since = began
+      $0.untilStarted = true
+    }
+    // Read first, so that the verdict knows of the exit that has paused an update.
+    let paused = try await project.deployed([], client).filter { $0.rollout.state == .paused }
+    let verdict = try await client.call { try await $0.checkDeploy(request, options: project.options.callOptions) }
+    if let failure = verdict.failures.first { throw WarrenError(.failedPrecondition, failure.text) }
+    for service in paused where verdict.waiting.contains(where: { $0.name.hasPrefix(service.spec.name + ".") }) {
+      throw WarrenError(.failedPrecondition, "the update of \(service.spec.name) is paused; \(service.rollout.message)")
+    }
+    return !verdict.waiting.isEmpty
+  }
+
+  private func stop(_ services: [Warren_V1_Service]) async throws {
+    Terminal.note("Stopping; press Ctrl-C to kill")
+    do {
+      try await project.control(.stop, services, grace: attaching.stopping.grace, client)
+    } catch let error as WarrenError where error.code == .cancelled {
+      try await project.control(.kill, services, client)
+    }
+  }
+
+  private static func untilSignal(_ work: @escaping @Sendable () async throws -> Int32?) async throws -> Int32? {
+    let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
+    return try await withCancellation(
+      when: {
+        for await _ in signals { return Interrupted() }
+        throw CancellationError()
+      }, work)
+  }
+}

@@ -1,0 +1,131 @@
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// A Compose project, found as Compose finds it. A key is a service's name in the file.
+struct Project: Sendable {
+  let name: String
+  /// Nil when only the name is known. The deployed services are the project then.
+  let outline: ComposeOutline?
+  let options: GlobalOptions
+  var waitTimeout: Duration?
+
+  /// `--wait-timeout` limits the wait for services, not a pull or a build.
+  var waitOptions: GlobalOptions {
+    var options = options
+    options.timeout = waitTimeout
+    return options
+  }
+
+  func serviceName(_ key: String) -> String { "\(name)_\(key)" }
+  func key(_ serviceName: String) -> String { String(serviceName.trimmingPrefix("\(name)_")) }
+  func entry(_ key: String) -> ComposeOutline.Service? { outline?.services.first { $0.key == key } }
+
+  /// The named services of the file, or all whose profile is selected.
+  func keys(_ named: [String], withDependencies: Bool = false) throws(WarrenError) -> Set<String> {
+    let all = outline?.services ?? []
+    try Self.require(named, among: all.map(\.key))
+    let enabled = Set(all.filter(\.isEnabled).map(\.key))
+    if named.isEmpty { return enabled }
+    return Self.closure(of: named) { withDependencies ? entry($0)?.dependencies.filter(enabled.contains) ?? [] : [] }
+  }
+
+  /// `keys`, and the services that restart with them, directly or not.
+  func restarting(with keys: [String]) -> [String] {
+    let enabled = outline?.services.filter(\.isEnabled) ?? []
+    return Self.closure(of: keys) { key in enabled.filter { $0.restartsWith.contains(key) }.map(\.key) }.sorted()
+  }
+
+  /// The deployed ones of the named services, sorted by name.
+  /// - Parameter withOrphans: if none is named, also those that the file does not have or does not select.
+  func deployed(_ named: [String] = [], withOrphans: Bool = false, _ client: WarrenClient) async throws
+    -> [Warren_V1_Service]
+  {
+    let all = try await client.allServices(options.callOptions).filter { $0.stack == name }
+      .sorted { $0.spec.name < $1.spec.name }
+    if named.isEmpty, withOrphans || outline == nil { return all }
+    if outline == nil { try Self.require(named, among: all.map { key($0.spec.name) }) }
+    let chosen = outline == nil ? Set(named) : try keys(named)
+    return all.filter { chosen.contains(key($0.spec.name)) }
+  }
+
+  /// Sorted by service and number.
+  func containers(of services: [Warren_V1_Service], withOneOffs: Bool = false, _ client: WarrenClient) async throws
+    -> [ProjectContainer]
+  {
+    let only = services.count == 1 ? services[0].id : ""
+    let tasks = try await client.allTasks(service: only, currentOnly: false, options.callOptions)
+    let byService = Dictionary(grouping: try tasks.map { try ClusterTask(wire: $0) }, by: \.serviceID.rawValue)
+    return services.flatMap { service in
+      byService[service.id, default: []].filter { $0.isOneOff ? withOneOffs : $0.desiredState == .running }
+        .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }.map { ProjectContainer($0, in: self) }
+    }
+  }
+
+  /// - Parameter index: the replica's number; nil for the first that runs.
+  func runningContainer(of key: String, index: Int?, _ client: WarrenClient) async throws -> ProjectContainer {
+    let running = try await containers(of: deployed([key], client), client).filter { $0.state == .running }
+    if let found = running.first(where: { index == nil || $0.task.slot == index }) { return found }
+    let replica = index.map { "replica \($0) of " } ?? ""
+    throw WarrenError(.failedPrecondition, "\(replica)service \"\(key)\" is not running; see 'warren compose ps -a'")
+  }
+
+  /// Like Compose, it reports progress on standard error.
+  func control(
+    _ action: Warren_V1_ControlServicesRequest.Action, _ services: [Warren_V1_Service], grace: Duration? = nil,
+    untilHealthy: Bool = false, _ client: WarrenClient
+  ) async throws {
+    let names = services.filter { !$0.deleting }.map(\.spec.name)
+    if names.isEmpty { return }
+    try await ServiceControlCall(client: client, options: waitOptions, untilStarted: !untilHealthy)
+      .run(action, on: names, grace: grace)
+    let result = action == .start ? "started" : action == .restart ? "restarted" : "stopped"
+    for name in names { Terminal.note("✓ Service \(result): \(name)") }
+  }
+
+  func delete(_ services: [Warren_V1_Service], _ client: WarrenClient) async throws {
+    // Those that wait go first, because deleting what they wait for would start them.
+    for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
+      _ = try await client.delete(service, options.callOptions)
+    }
+    for service in services {
+      try await client.waitUntilGone(service, options)
+      Terminal.note("✓ Service deleted: \(service.spec.name)")
+    }
+  }
+
+  private static func require(_ named: [String], among keys: [String]) throws(WarrenError) {
+    guard let unknown = named.first(where: { !keys.contains($0) }) else { return }
+    let known = keys.isEmpty ? "none" : keys.sorted().joined(separator: ", ")
+    throw WarrenError(.notFound, "no such service: \(unknown); the project has \(known)")
+  }
+
+  private static func closure(of start: [String], next: (String) -> [String]) -> Set<String> {
+    var found = Set(start)
+    var open = start
+    while let key = open.popLast() { open += next(key).filter { found.insert($0).inserted } }
+    return found
+  }
+}
+
+extension Project {
+  /// For the verbs that can do without a file.
+  init(_ common: ProjectOptions, naming services: [String]) throws {
+    self = try ProjectFiles.ifAny(common, naming: services)?.project ?? Project(withoutFiles: common)
+  }
+
+  init(withoutFiles common: ProjectOptions) throws {
+    let name = common.projectName.isEmpty ? Self.nameInEnvironment : common.projectName
+    self.init(name: name, outline: nil, options: try common.globalOptions())
+  }
+
+  static var nameInEnvironment: String { ProcessInfo.processInfo.environment["COMPOSE_PROJECT_NAME"] ?? "" }
+}
+
+extension Warren_V1_Service {
+  /// `run` or `up --no-start` has stored it, and it has had no container of its own.
+  var wasNeverStarted: Bool { waitsToStart && control.stopped }
+}

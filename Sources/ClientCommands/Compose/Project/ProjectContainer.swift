@@ -1,0 +1,86 @@
+import ClusterModel
+import CommandKit
+import Manifests
+import SwiftProtobuf
+import WarrenAPI
+
+/// A task in the terms of Compose.
+struct ProjectContainer: Sendable {
+  /// Docker's states. No task is paused, removing or dead, but a filter may ask for that.
+  enum State: String, Choice { case created, running, restarting, exited, paused, removing, dead }
+
+  let task: ClusterTask
+  let project: String
+  let service: String
+  let name: String
+
+  init(_ task: ClusterTask, in project: Project) {
+    self.task = task
+    self.project = project.name
+    service = project.key(task.serviceName)
+    let number = task.slot > 0 ? "\(task.slot)" : task.nodeID?.rawValue ?? "0"
+    if task.run != nil {
+      name = "\(project.name)-\(service)-run-\(task.id)"
+    } else {
+      name = project.entry(service)?.containerName ?? "\(project.name)-\(service)-\(number)"
+    }
+  }
+
+  var state: State {
+    let status = task.status
+    if status.state == .running || status.state == .stopping { return .running }
+    if status.state.isTerminal || status.isStopped { return .exited }
+    return hasExitedOnce ? .restarting : .created
+  }
+
+  /// False also when its last attempt could not start.
+  var hasExitedOnce: Bool { task.status.lastExit?.reason.hasPrefix(ExitStatus.couldNotStart) == false }
+  var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
+  var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }
+  private var health: String { task.status.health.flatMap { state == .running ? "\($0.state)" : nil } ?? "" }
+
+  private var statusText: String {
+    let age = TimeText.age(of: task.status.since.wire)
+    switch state {
+    case .running: return "Up \(age)" + (health.isEmpty ? "" : " (\(health == "starting" ? "health: " : "")\(health))")
+    case .exited: return "Exited (\(exitCode)) \(age) ago"
+    case .restarting: return "Restarting (\(exitCode)) \(age) ago"
+    default: return "Created" + (task.status.message.isEmpty ? "" : ": \(task.status.message)")
+    }
+  }
+
+  /// The fields of `ps --format`.
+  func record(truncates: Bool, isNodeDown: Bool = false) -> Google_Protobuf_Struct {
+    let container = task.spec.container
+    let node = task.nodeID?.rawValue ?? ""
+    var command = ((container.entrypoint ?? []) + container.args).joined(separator: " ")
+    if truncates, command.count > 20 { command = command.prefix(19) + "…" }
+    let labels = container.labels.map { "\($0.key)=\($0.value)" }.sorted()
+    let portTexts = ports.map { "\($0.hostAddress)->\($0.containerPort)/\($0.transport)" }
+    var record = Google_Protobuf_Struct(texts: [
+      "ID": task.id.rawValue, "Name": name, "Names": name, "Project": project, "Service": service, "Node": node,
+      "Image": container.image, "Command": "\"\(command)\"", "CreatedAt": TimeText.rfc3339(task.meta.createdAt.wire),
+      "RunningFor": "\(TimeText.age(of: task.meta.createdAt.wire)) ago",
+      "State": isNodeDown ? "unknown" : state.rawValue, "Health": isNodeDown ? "" : health,
+      "Status": isNodeDown ? "Unknown: node \(node) is down" : statusText,
+      "Ports": portTexts.joined(separator: ", "), "Labels": labels.joined(separator: ","),
+      "Networks": task.spec.networks.map(\.name).joined(separator: ","),
+      "Mounts": container.mounts.map(\.source).filter { !$0.isEmpty }.joined(separator: ","),
+    ])
+    record["ExitCode"] = .init(numberValue: Double(exitCode))
+    record["Publishers"] = .init(listValue: .init(values: ports.map { .init(structValue: $0.publisher) }))
+    return record
+  }
+}
+
+extension PublishedPort {
+  private var host: String { hostIP.isEmpty ? "0.0.0.0" : hostIP }
+  var hostAddress: String { "\(host):\(hostPort)" }
+
+  fileprivate var publisher: Google_Protobuf_Struct {
+    var record = Google_Protobuf_Struct(texts: ["URL": host, "Protocol": "\(transport)"])
+    record["TargetPort"] = .init(numberValue: Double(containerPort))
+    record["PublishedPort"] = .init(numberValue: Double(hostPort))
+    return record
+  }
+}

@@ -1,0 +1,61 @@
+import Foundation
+import Manifests
+
+/// The Compose files of a project, read once: one of them may be standard input.
+struct ProjectFiles {
+  var project: Project
+  private let reader: DocumentReader
+  private let sources: [DocumentSource]
+
+  init(_ common: ProjectOptions, naming services: [String]) throws {
+    var reader = Self.reader(common)
+    reader.namedServices = services
+    let paths = common.file.isEmpty ? try reader.defaultComposeFiles(hint: "name a file with -f") : common.file
+    sources = try ApplyFiles.read(paths)
+    let directory = common.projectDirectory ?? sources.first?.directory ?? "."
+    if common.file.isEmpty, common.projectDirectory == nil, reader.environmentFiles.isEmpty, directory != "." {
+      // The .env that may have named the files also overrides the one beside them.
+      reader.environmentFiles = ["\(directory)/.env", ".env"].filter(Self.isFile)
+    }
+    reader.projectDirectory = directory
+    self.reader = reader
+    let outline = try reader.outline(common.projectName, from: sources)
+    project = Project(name: outline.name, outline: outline, options: try common.globalOptions())
+  }
+
+  /// Nil when the project is only named. With `-p` alone, the file in this directory may be another project's.
+  static func ifAny(_ common: ProjectOptions, naming services: [String]) throws -> ProjectFiles? {
+    if common.file.isEmpty {
+      if !common.projectName.isEmpty { return nil }
+      if !Project.nameInEnvironment.isEmpty, (try? reader(common).defaultComposeFiles()) == nil { return nil }
+    }
+    return try ProjectFiles(common, naming: services)
+  }
+
+  func declared() throws -> DocumentSet { try reader.readStack(project.name, from: sources) }
+
+  func json(of keys: Set<String>) throws -> String {
+    try reader.mergedJSON(project.name, from: sources, services: Array(keys))
+  }
+
+  /// Whether a variable such as `COMPOSE_REMOVE_ORPHANS` is true.
+  func isOn(_ variable: String) throws -> Bool { try reader.setting(variable).flatMap(FlagTable.boolean) == true }
+
+  private static func reader(_ common: ProjectOptions) -> DocumentReader {
+    let environment = ProcessInfo.processInfo.environment
+    var reader = common.compose.reader
+    reader.projectDirectory = common.projectDirectory
+    if reader.environmentFiles.isEmpty {
+      reader.environmentFiles = environment["COMPOSE_ENV_FILES"]?.split(separator: ",").map(String.init) ?? []
+    }
+    if reader.environmentFiles.isEmpty, environment["COMPOSE_DISABLE_ENV_FILE"].flatMap(FlagTable.boolean) == true {
+      reader.environmentFiles = ["/dev/null"]
+    }
+    return reader
+  }
+
+  private static func isFile(_ path: String) -> Bool {
+    var isDirectory: ObjCBool = false
+    return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && !isDirectory.boolValue
+  }
+}

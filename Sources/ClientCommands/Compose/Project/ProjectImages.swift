@@ -1,0 +1,111 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// Pulls and builds the images of a project.
+struct ProjectImages {
+  let nodes: [ClusterNode]
+  let inventory: ImageInventory
+  private let client: WarrenClient
+  private let project: Project
+  private let declared: DocumentSet
+  private let deployed: [Warren_V1_Service]
+
+  init(_ declared: DocumentSet, in project: Project, _ client: WarrenClient) async throws {
+    self.client = client
+    self.project = project
+    self.declared = declared
+    nodes = try await client.allNodes(project.options.callOptions).map { try ClusterNode(wire: $0) }
+    try FeatureLevel.commands.require(ofManagersAmong: nodes)
+    deployed = try await project.deployed(withOrphans: true, client)
+    inventory = await ImageInventory(of: nodes, client)
+  }
+
+  /// The service whose `build` makes its image: itself, or a sibling with the same image.
+  func builder(of service: DeclaredService) -> DeclaredService? {
+    service.build != nil ? service : declared.services.first { $0.build != nil && $0.image == service.image }
+  }
+
+  /// Pulls and builds what the policies ask for. Nodes pull other missing images themselves.
+  /// - Parameter isDryRun: only looks up earlier builds.
+  /// - Returns: the built images, by service.
+  func prepare(_ names: Set<String>, _ preparing: PreparationOptions, isDryRun: Bool) async throws -> [String: String] {
+    var images: [String: String] = [:]
+    var builds: [DeclaredService] = []
+    var seen: Set<String> = []
+    for user in declared.services where names.contains(user.spec.name) {
+      let service = builder(of: user) ?? user
+      let name = service.spec.name
+      guard seen.insert(name).inserted else { continue }
+      let old = deployed.first { $0.spec.name == name }
+      images[name] = service.build.flatMap { inventory.lastBuild(of: $0.repository, deployed: old) }
+      if isDryRun { continue }
+      if try await needsBuild(service, wasBuilt: images[name] != nil, preparing) { builds.append(service) }
+    }
+    let builder = ImageBuilder(client: client, options: project.options, flags: preparing.quietBuild ? ["--quiet"] : [])
+    return images.merging(try await builder.build(builds, nodes)) { $1 }
+  }
+
+  /// As in Compose, an image that has both a name and a build is pulled if that is possible.
+  private func needsBuild(_ service: DeclaredService, wasBuilt: Bool, _ preparing: PreparationOptions) async throws
+    -> Bool
+  {
+    let policy = preparing.pull == .policy ? service.statedPullPolicy : preparing.pull.rawValue
+    let mayBuild = service.build != nil && !preparing.noBuild
+    if mayBuild, preparing.build || policy == "build" { return true }
+    if wasBuilt { return false }
+    let isMissing = inventory.copies(of: service.image).isEmpty
+    let mayPull = service.namesImage && policy != "never"
+    if mayPull, policy == "always" || isMissing && mayBuild {
+      do {
+        try await pull(service.image, isQuiet: preparing.quietPull)
+      } catch  where mayBuild { return isMissing }
+    }
+    guard isMissing, !mayPull else { return false }
+    if mayBuild { return true }
+    throw WarrenError(
+      .notFound,
+      "no node has the image \(service.image) of \(service.spec.name), and it may be neither pulled nor built; "
+        + "no service was changed; use 'warren compose \(service.build == nil ? "pull" : "build")'")
+  }
+
+  /// Pulls on each node that has the tag, so that none keeps its old meaning, or else on one node that will need it.
+  /// The next deploy of its services pins the digest, and the other nodes fetch that.
+  func pull(_ image: String, isQuiet: Bool) async throws {
+    let users = declared.services.filter { $0.image == image }.map(\.spec.name)
+    let tasks = try await project.containers(of: deployed.filter { users.contains($0.spec.name) }, client).map(\.task)
+    let holders = Set(inventory.copies(of: image).map { NodeID($0.nodeID) } + tasks.compactMap(\.nodeID))
+    let ready = nodes.readyWorkers
+    guard let fallback = ready.localNode ?? ready.first?.id else {
+      throw WarrenError(.unavailable, "no node that runs tasks is ready to pull \(image); see 'warren node list'")
+    }
+    let targets = ready.map(\.id).filter(holders.contains)
+    let options = project.options.streamOptions
+    for node in targets.isEmpty ? [fallback] : targets {
+      let request = Warren_V1_PullImageRequest.with {
+        $0.reference = image
+        $0.nodeID = node.rawValue
+        $0.forServices = users + declared.disabledServices
+      }
+      try await client.stream { stub in
+        try await stub.pullImage(request, options: options) { response in
+          if isQuiet {
+            for try await _ in response.messages {}
+          } else {
+            _ = try await ImagePull.follow(response, name: image)
+          }
+        }
+      }
+    }
+    if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+  }
+}
+
+extension DeclaredService {
+  var image: String { spec.task.container.image }
+  /// False when it has only a `build`.
+  var namesImage: Bool { image != build?.repository }
+}

@@ -1,0 +1,36 @@
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// Watches the containers of services until none will run again.
+struct ProjectWatch: Sendable {
+  let project: Project
+  let services: [Warren_V1_Service]
+  let client: WarrenClient
+
+  /// It outlasts a restart of the daemon.
+  /// - Parameter goesOn: is told what there is, and ends the watch early by returning false.
+  func run(_ goesOn: ([ProjectContainer]) async throws -> Bool = { _ in true }) async throws {
+    let ids = Set(services.map(\.id))
+    var answeredAt = ContinuousClock.now
+    while true {
+      do {
+        let services = try await project.deployed(withOrphans: true, client).filter { ids.contains($0.id) }
+        let containers = try await project.containers(of: services, client)
+        guard try await goesOn(containers) else { return }
+        if services.allSatisfy({ Self.hasEnded($0, among: containers.map(\.task)) }) { return }
+        answeredAt = .now
+      } catch  where [.unavailable, .notFound].contains(ErrorKind(error)) && .now < answeredAt + .seconds(60) {}
+      try await Task.sleep(for: .milliseconds(500))
+    }
+  }
+
+  static func hasEnded(_ service: Warren_V1_Service, among all: [ClusterTask]) -> Bool {
+    let tasks = all.filter { $0.serviceID.rawValue == service.id }
+    if service.control.stopped { return tasks.allSatisfy { $0.status.isStopped || $0.status.state.isTerminal } }
+    if service.spec.hasSchedule { return false }
+    let wanted = service.spec.isGlobal ? 1 : Int(service.spec.replicated.replicas)
+    return tasks.count { $0.revision == service.revision } >= wanted && tasks.allSatisfy(\.status.state.isTerminal)
+  }
+}

@@ -1,0 +1,85 @@
+import ArgumentParser
+import ClusterModel
+import SwiftProtobuf
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClientCommands
+@testable import Manifests
+
+struct ProjectTests {
+  private let text = """
+    services:
+      db: {image: db, volumes: ["data:/data"]}
+      web: {image: web, depends_on: {db: {condition: service_started, restart: true}}}
+      proxy: {image: proxy, links: ["web:app"], configs: [site]}
+      tool: {image: tool, profiles: [tools], depends_on: [db]}
+    volumes: {data: {}}
+    configs: {site: {content: a}}
+    """
+
+  private func project(naming services: [String] = []) throws -> Project {
+    var reader = Documents().reader
+    reader.namedServices = services
+    let outline = try reader.outline(nil, from: [DocumentSource(name: "f", directory: "Shop", text: text)])
+    return Project(name: outline.name, outline: outline, options: try .parse([]))
+  }
+
+  @Test func `A named service brings its dependencies and its profile`() throws {
+    #expect(try project().keys([]) == ["db", "web", "proxy"])
+    #expect(try project(naming: ["tool"]).keys(["tool"], withDependencies: true) == ["tool", "db"])
+    #expect(try project().restarting(with: ["db"]) == ["db", "proxy", "web"])
+    #expect(throws: WarrenError.self) { try project().keys(["wbe"]) }
+  }
+
+  @Test func `A service is deployed alone as it is with the others, which are no orphans`() throws {
+    let set = try Documents().stack(text)
+    let scope = try ComposeUp.parse(["--force-recreate", "web"]).scope(in: project())
+    let adapted = try DeployTarget().adapt(set, images: [:], .parse([]), scope: scope)
+    var request = ApplyPlan(adapted.set, target: DeployTarget()).request
+    scope.mark(&request, of: set)
+    #expect(request.changes.map(\.spec) == set.services.prefix(2).map(\.spec.wire))
+    #expect(request.changes.map(\.recreate) == [false, true])
+    #expect(request.secrets.isEmpty && request.volumes.map(\.name) == ["shop_data"])
+    #expect(Set(request.inactiveServices) == ["shop_proxy", "shop_tool"])
+  }
+
+  @Test func `The last build wins, also when it returns to an earlier image or its node is down`() {
+    var inventory = ImageInventory()
+    for (time, id) in ["a", "b", "b", "a", "a"].enumerated() {
+      var image = Warren_V1_Image()
+      image.reference = inventory.reference(forBuild: id, of: "localhost/web")
+      image.createdAt.seconds = Int64(time)
+      if inventory.copies(of: image.reference).isEmpty { inventory.images.append(image) }
+      #expect(inventory.lastBuild(of: "localhost/web") == image.reference)
+    }
+    #expect(inventory.images.count == 3)
+    var deployed = Warren_V1_Service()
+    deployed.spec.task.container.image = "localhost/web:c"
+    deployed.meta.createdAt.seconds = 9
+    #expect(inventory.lastBuild(of: "localhost/web", deployed: deployed) == "localhost/web:c")
+  }
+
+  @Test func `down -v takes only the volumes that the file has and the stack owns`() throws {
+    var choice = VolumeChoice(stack: "shop", takesAll: false)
+    choice.add(try Documents().stack(text).services.map(\.spec))
+    func takes(_ name: String, of stack: String = "shop") -> Bool {
+      var volume = Warren_V1_Volume()
+      volume.name = name
+      volume.labels[ServiceSpec.stackLabel] = stack
+      return choice.belongsToStack(volume) && choice.contains(volume)
+    }
+    #expect(takes("shop_data") && takes("shop_data@h1") && !takes("shop_old") && !takes("shop_data", of: "other"))
+    choice.externals = ["shop_data"]
+    #expect(!takes("shop_data"))
+  }
+
+  @Test func `Templates print fields, tables and JSON`() throws {
+    let records: [Google_Protobuf_Struct] = [["Name": "a\"", "ExitCode": 3]]
+    #expect(try RecordFormat.render(records, template: "{{ .Name }}:{{.ExitCode}}") == "a\":3\n")
+    #expect(try RecordFormat.render(records, template: "{{json .}}") == #"{"ExitCode":3,"Name":"a\""}"# + "\n")
+    #expect(try RecordFormat.render([], template: #"table {{.Name}}\t{{.State}}"#) == "NAME   STATE\n")
+    #expect(throws: WarrenError.self) { try RecordFormat.render(records, template: "{{range .Name}}") }
+  }
+}
