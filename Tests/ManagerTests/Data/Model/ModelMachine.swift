@@ -86,6 +86,7 @@ final class ModelMachine {
   /// - Parameter hasStopped: it was told to. A restored store may still want it.
   private func report(on task: ClusterTask, hasStopped: Bool, now: Timestamp) -> StatusReport? {
     var status = task.status
+    status.nextImage = task.nextImage.map { ImageFetch($0) }
     if let container = containers.first(where: { $0.task.id == task.id }) {
       if container.ticksToStop != nil { return nil }
       status.state = container.isRunning ? .running : .waiting
