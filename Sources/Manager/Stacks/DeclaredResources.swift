@@ -68,12 +68,30 @@ struct DeclaredResources: Sendable {
     return findings
   }
 
+  /// The address for a template's ports, if they go through an external network that has one. As in Docker, that is
+  /// the first network by name that is not internal. The file's own networks were applied when it was read.
+  func externalHostAddress(for task: TaskSpec, in view: StoreView) -> String? {
+    let own = task.networks.compactMap { used in
+      networks.first { $0.name == used.name } ?? view.network(named: used.name)
+    }
+    guard let gateway = own.filter({ !$0.isInternal }).min(by: { $0.name < $1.name }),
+      externals.contains(ObjectName(.network, gateway.name))
+    else { return nil }
+    return gateway.labels[ClusterNetwork.hostAddressLabel].flatMap { IPAddressText.isValid($0) ? $0 : nil }
+  }
+
   private static func create(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws -> [Finding] {
     guard let old = try? transaction.view.findNetwork(network.name, orID: false) else {
       try transaction.create(network)
       return [Finding(.created, ObjectName(.network, network.name))]
     }
-    if old.isInternal == network.isInternal { return [] }
+    if old.isInternal == network.isInternal {
+      var new = old
+      new.labels[ClusterNetwork.hostAddressLabel] = network.labels[ClusterNetwork.hostAddressLabel]
+      let isOwn = old.labels[ServiceSpec.stackLabel] == network.labels[ServiceSpec.stackLabel]
+      if isOwn, new != old { try transaction.put(new) }
+      return []
+    }
     throw WarrenError(
       .failedPrecondition,
       "network \(old.name) exists and is \(old.isInternal ? "" : "not ")internal; that cannot be changed; "

@@ -85,6 +85,10 @@ package struct Deploy: Sendable {
       if !service.spec.task.container.mounts.isEmpty { try transaction.adoptData(of: service.id) }
     }
     var deploy = self
+    for (index, service) in services.enumerated() {
+      guard let address = resources.externalHostAddress(for: service.spec.task, in: transaction.view) else { continue }
+      deploy.services[index].spec.task.bindPorts(to: address)
+    }
     var relative = RelativePaths(plan: plan)
     if services.contains(where: { !$0.relativeMounts.isEmpty }) {
       try FeatureLevel.dataRecords.require(ofManagersAmong: transaction.view.nodes)

@@ -73,6 +73,7 @@ final class ComposeResources {
     let settings = try ComposeNetwork(declaration.fields, reading)
     networks[network.name] = settings
     network.isInternal = settings.isInternal
+    if !settings.hostAddress.isEmpty { network.labels[ClusterNetwork.hostAddressLabel] = settings.hostAddress }
     try network.validate()
     if network.name != ClusterNetwork.default.name || network.isInternal { reading.set.networks.append(network) }
   }
