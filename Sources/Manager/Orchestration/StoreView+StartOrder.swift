@@ -51,7 +51,9 @@ extension StoreView {
     guard service.waitsToStart || isChanging else { return true }
     let needsHealth = !service.spec.startsAfterStart.contains(name)
     return hasStarted(other) { task in
-      (!isChanging || task.revision == other.revision) && (needsHealth ? task.hasStarted : task.hasRun)
+      if isChanging, task.revision != other.revision { return false }
+      guard needsHealth else { return task.hasRun }
+      return task.hasStarted && !(service.spec.task.followsCompose && task.hasEndedInsteadOfServing)
     }
   }
 
@@ -82,4 +84,9 @@ extension StoreView {
   private func waiters(_ name: String) -> [String] {
     service(named: name).flatMap { $0.waitsToStart || $0.isUpdatingInOrder ? $0.spec.startsAfter : nil } ?? []
   }
+}
+
+extension ClusterTask {
+  /// As a database that forks into the background does.
+  var hasEndedInsteadOfServing: Bool { status.state == .complete && readinessCheck != nil }
 }

@@ -60,6 +60,11 @@ package struct DeployVerdict {
       judgeControl(of: service)
     } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
       failures.append(problem)
+    } else if !jobs.contains(name), tasks.contains(where: \.hasEndedInsteadOfServing),
+      let waiter = services.first(where: { view.blockers(of: $0).contains(name) })
+    {
+      let message = "exited with 0, but \(waiter.spec.name) needs it healthy; see 'warren service logs \(name)'"
+      failures.append(Problem(name: name, message: message))
     } else if let task = unsettled.first {
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
     } else if view.tasksBehindControl(of: service).contains(where: { !isAway($0) }) {

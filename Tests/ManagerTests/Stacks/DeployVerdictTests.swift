@@ -168,6 +168,13 @@ import Testing
     #expect(outcome == "fails")
   }
 
+  @Test mutating func aDependencyThatExitsIsNotHealthy() throws {
+    try add("db", checked: true)
+    try add("web") { $0.startsAfter = ["db"] }
+    try report("db") { $0.state = .complete }
+    #expect(task("web") == nil && outcome == "fails")
+  }
+
   @Test mutating func aCrashLoopFailsWithItsLastLines() throws {
     try add("db")
     try crash("db", times: 2)
