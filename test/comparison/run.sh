@@ -17,7 +17,7 @@ if [[ $mode != docker && $mode != record ]]; then
   mode=warren
 fi
 shift
-[ $# -gt 0 ] || set -- "$COMPARISON"/{cases,builds}/*.txt
+[ $# -gt 0 ] || set -- "$COMPARISON"/{cases,verbs,builds}/*.txt
 cases=()
 for file; do cases+=("$(realpath -e "$file")"); done
 [ "$(id -u)" = 0 ] || { echo "error: the comparison makes namespaces; run it as root" >&2 && exit 1; }

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # The commands of a case, on Docker Compose.
+# shellcheck disable=SC2034 # for shared.sh
+COMPOSE=(docker-compose)
 
 up() {
   [ "${1:-}" != --no-wait ] || shift

@@ -24,3 +24,15 @@ shows() {
 has_lines() { [ -f "$2" ] && [ "$(wc -l <"$2")" -ge "$1" ]; }
 
 get() { curl -fsS -m 10 "$1" || return 1; }
+
+compose() { "${COMPOSE[@]}" "$@"; }
+states() { compose ps --all --format '{{.Service}} {{.State}}' | sort; }
+
+# replaced COMMAND...: runs it, and prints the service of each container that is new afterwards.
+replaced() {
+  local before
+  before=$(compose ps --all --format '{{.Service}} {{.ID}}' | sort) && "$@" &&
+    compose ps --all --format '{{.Service}} {{.ID}}' | sort | comm -13 <(echo "$before") - | cut -d' ' -f1
+}
+
+push_image() { "$(dirname "${BASH_SOURCE[0]}")/../../e2e/push-image.sh" "$@"; }

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # The commands of a case, on Warren.
+# shellcheck disable=SC2034 # for shared.sh
+COMPOSE=("$WARREN" compose)
 
 up() {
   [ "${1:-}" != --wait ] || shift
