@@ -92,11 +92,15 @@ def markdown(root: Entry) -> Iterator[str]:
     yield "# The command line\n\n`make reference` generates this page from `warren --help`."
     yield f"Exit status: {EXIT_STATUS}\n\nCommands that talk to a cluster take these options:"
     yield from table(common)
+    project = {head: text for head, text in arguments(leaves["warren compose top"]).items() if head.startswith("-")}
+    yield "The commands of `warren compose` exit 1 for any error, and take these instead:"
+    yield from table(project)
     for path, command in leaves.items():
+        shared = project if path.startswith("warren compose ") else common
         note, _, examples = command.get("discussion", "").partition("Example:")
         yield f"## {path}\n\n{plain(command['abstract'] + ' ' + note).strip()}"
         yield "\n".join(["```", *(line.strip() for line in examples.strip().splitlines()), "```"])
-        yield from table({head: text for head, text in arguments(command).items() if common.get(head) != text})
+        yield from table({head: text for head, text in arguments(command).items() if shared.get(head) != text})
 
 
 def output(*command: str) -> str:
