@@ -37,6 +37,8 @@ package final class ManagerReach: Sendable {
       target: ReachTarget(reach: self), transportSecurity: .customSecure,
       config: .defaults { config in
         config.http2.authority = "manager.warren"
+        // The buffers of a stream whose reader is slow take several times the window, which is 8 MiB by default.
+        config.http2.targetWindowSize = 1 << 20
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
         // A manager that was cut off says nothing: a stream to it would wait for ever.
