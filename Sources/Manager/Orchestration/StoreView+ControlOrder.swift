@@ -9,6 +9,8 @@ extension StoreView {
       let name = service.spec.name
       return !services.contains { $0.control.isStopped && $0.spec.startsAfter.contains(name) && isChanging($0) }
     }
+    let used = tasks(ofService: service.id).filter { $0.desiredState == .running }.flatMap(\.volumeIDs)
+    if used.contains(where: { volume($0)?.transfer != nil }) { return false }
     return service.spec.startsAfter.allSatisfy { name in
       guard let other = self.service(named: name), !other.deleting, !other.control.isStopped else { return true }
       if isChanging(other) { return false }

@@ -32,11 +32,13 @@ extension ClusterStore {
 
   /// The locked volumes, once no task uses them.
   func stoppedVolumes(_ ids: [VolumeID], lockedWith prefix: String) async throws -> [ClusterVolume] {
-    _ = await until({ $0.changes.contains { $0.kind == .task } }) { $0.tasks(using: ids.compactMap($0.volume)).isEmpty }
+    _ = await until({ $0.changes.contains { $0.kind == .task } }) {
+      $0.tasksToStop(for: ids.compactMap($0.volume)).isEmpty
+    }
     try Task.checkCancellation()
     let view = view
     let volumes = ids.compactMap(view.volume).filter { $0.transfer?.dataID.hasPrefix(prefix) == true }
-    guard volumes.count == ids.count, view.tasks(using: volumes).isEmpty else { throw ClusterVolume.lockLost }
+    guard volumes.count == ids.count, view.tasksToStop(for: volumes).isEmpty else { throw ClusterVolume.lockLost }
     return volumes
   }
 
@@ -54,12 +56,19 @@ extension StoreTransaction {
   /// Stops the volumes' users, and keeps new ones from being placed.
   /// - Parameter prefix: of the directories that copies are written to. It also identifies the lock.
   mutating func lock(_ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp) throws {
+    if let run = view.tasks(using: volumes).first(where: { $0.run != nil && $0.desiredState == .running }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "the volume cannot be \(action) now; a run of \(run.serviceName) uses it, and would not be repeated; "
+          + "wait for its end, or use 'warren task stop \(run.id)'")
+    }
     for (index, var volume) in volumes.enumerated() {
       try volume.requireUnlocked()
       volume.transfer = ClusterVolume.Transfer(action: action, dataID: "\(prefix)\(index)", term: term)
       try put(volume)
     }
-    try stopUsers(of: volumes, now: now)
+    for task in view.tasks(using: volumes) where task.status.isStopped { try check(task) }
+    try stop(view.tasksToStop(for: volumes.compactMap { view.volume($0.id) }), now: now)
   }
 
   mutating func unlockVolumes(where isOver: (ClusterVolume.Transfer) -> Bool) throws {
@@ -76,6 +85,16 @@ extension StoreTransaction {
     guard var switched = view.volume(locked.id) else { return }
     switched.hasData = hasData
     try put(switched)
+  }
+}
+
+extension StoreView {
+  /// An export leaves a stopped task alone, with its files. The task does not start while the volume is locked.
+  fileprivate func tasksToStop(for locked: [ClusterVolume]) -> [ClusterTask] {
+    let onlyReads = locked.allSatisfy { $0.transfer?.action == ExportStop.action }
+    return tasks(using: locked).filter {
+      !(onlyReads && $0.status.isStopped && service($0.serviceID)?.appliedControl.isStopped == true)
+    }
   }
 }
 

@@ -6,6 +6,7 @@ package import ClusterStore
 /// The operation owns the stop, and a call only holds a lease on it, which progress renews. So the users start again
 /// even if a call hangs on a client that was cut off.
 package struct ExportStop: Sendable {
+  static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
   /// For a client that does not call `RenewExport`. Its progress shows only when some 25 MiB of buffers have drained.
   static let unrenewedLeaseDuration = Duration.seconds(600)
@@ -70,7 +71,7 @@ package struct ExportStop: Sendable {
     let name = operation.subject
     let activity = context.activity
     guard operation.attempts == 0, activity.hasLeases(on: name) else { throw interrupted(name) }
-    _ = try await context.lockVolumes(for: operation.id, action: "exported") { [try $0.findVolume(name)] }
+    _ = try await context.lockVolumes(for: operation.id, action: action) { [try $0.findVolume(name)] }
     try await context.update { try $0.advance(operation.id) { $0.step = .copying } }
     while activity.hasLeases(on: name) {
       try await context.pause()

@@ -176,7 +176,7 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  fileprivate var volumeIDs: [VolumeID] {
+  var volumeIDs: [VolumeID] {
     (volumes + paths).map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id }
   }
 }

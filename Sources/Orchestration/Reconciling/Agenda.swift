@@ -64,7 +64,10 @@ package struct Agenda {
     }
   }
 
-  package mutating func noteVolumeChange() { placement = true }
+  package mutating func noteVolumeChange() {
+    placement = true
+    services.formUnion(waiting)
+  }
 
   /// Most reports only say that a task gets on; those need nobody's attention.
   package mutating func note(task old: ClusterTask?, _ new: ClusterTask?) {

@@ -19,9 +19,13 @@ extension Agent {
   }
 
   /// Returns when no container has the directory.
-  func awaitRelease(of data: String) async throws {
+  func awaitRelease(of data: String, exceptByStoppedTasks: Bool = false) async throws {
     while !hasRecovered { try await clock.sleep(for: Self.pollInterval) }
-    while supervisors.values.contains(where: { $0.container != nil && $0.firstTask.uses(data: data) }) {
+    func isUser(_ supervisor: TaskSupervisor) -> Bool {
+      if exceptByStoppedTasks, outbox.latest(of: supervisor.id)?.isStopped == true { return false }
+      return supervisor.container != nil && supervisor.firstTask.uses(data: data)
+    }
+    while supervisors.values.contains(where: isUser) {
       try await clock.sleep(for: Self.pollInterval)
     }
   }

@@ -107,7 +107,7 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
-    if exclusive { try await agent.awaitRelease(of: data) }
+    if exclusive { try await agent.awaitRelease(of: data, exceptByStoppedTasks: true) }
     try await volumes.directories.export(data, mayChange: !exclusive, to: write)
   }
 

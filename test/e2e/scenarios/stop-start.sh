@@ -20,13 +20,15 @@ api service delete web >/dev/null 2>&1
 
 run() { api service exec db -- sh -c "$1" </dev/null; }
 has_started() { equal "$(run 'busybox wc -l </starts') $(running db '.[0].id')" "$1 $task"; }
-check "a service on the worker" service db --constraint node.id==h2 -- sh -c 'echo >>/starts; echo hello; sleep 999'
+check "a service on the worker" service db --constraint node.id==h2 --mount type=volume,source=data,target=/data \
+  -- sh -c 'echo >>/starts; echo hello; sleep 999'
 task=$(running db '.[0].id')
 check "restarts" api service restart db
 check "in its task, with its files" has_started 2
 check "it stops" api service stop db
 check "so that nothing runs" equal "$(runs h2)" ""
 check "and keeps its logs" says hello api service logs db
+check "an export leaves the task alone" api volume export data "$MACHINE/data.tar" --stop
 fleet_power_off h2
 fleet_boot h2
 fleet_cut h2
@@ -39,8 +41,12 @@ check "and not before" has_started 3
 check "it is killed" api service kill db
 check "and stays down" equal "$(api service ps db -o json | jq -c '.[].status | [.stopped, .lastExit.code]')" '[true,137]'
 check "an update says that it is stopped" says 'db is stopped' api service update db --env-add A=1
+check "nothing is copied into the outdated task" refuses 1 'is replaced' api service cp /etc/hostname db:/name
 check "and takes effect at the start" api service start db
 check "in a new task" equal "$(run 'echo $A $(busybox wc -l </starts)')" "1 1"
+check "a server is not made a job" refuses 2 'cannot become' api service update db --schedule @daily
+api service run -d db -- sleep 999 >/dev/null
+check "an export does not kill a run" refuses 1 'a run of db uses it' api volume export data "$MACHINE/two.tar" --stop
 check "it is deleted" api service delete db
 no_layers() { equal "$(c h2 snapshots list | grep -c Active)" 0; }
 check "with its files" eventually 10 no_layers
