@@ -10,7 +10,7 @@ struct ComposeCp: AsyncParsableCommand {
   @Argument(help: "SERVICE:PATH, a local path, or - for a tar archive on standard input.") var source: String
   @Argument(help: "SERVICE:PATH, a local path, or - for a tar archive on standard output.") var destination: String
   @Option(help: "Number of the replica (default: from the first, and to all).") var index: Int?
-  @Flag(name: .shortAndLong, help: "Keep the owners of the files.") var archive = false
+  @Flag(name: .shortAndLong, help: "Give the files in the container to its user.") var archive = false
   @Flag(name: [.customShort("L"), .long], help: "Follow the source if it is a symbolic link.") var followLink = false
   @OptionGroup(title: "Project") var common: ProjectOptions
 

@@ -18,6 +18,8 @@ struct ComposeRestart: AsyncParsableCommand {
     let keys = noDeps ? services : project.restarting(with: services)
     try await project.options.withClient { client in
       let deployed = try await project.deployed(keys, client).filter { !$0.wasNeverStarted }
+        // A job's run that is ended is not repeated.
+        .filter { !$0.spec.hasSchedule || $0.control.stopped || services.contains(project.key($0.spec.name)) }
       try await project.control(.restart, deployed, grace: stopping.grace, client)
     }
   }

@@ -67,7 +67,8 @@ struct ComposeUp: AsyncParsableCommand {
     let scope = try scope(in: project)
     try await project.options.withClient { client in
       let deploy = try await ProjectDeploy(
-        files, keys: Set(scope.names.map(project.key)), replicas: replicas(), preparing, isDryRun: dryRun, client)
+        files, keys: Set(scope.names.map(project.key)), replicas: replicas(), preparing,
+        runsOnce: attaching.exitCodeFrom, isDryRun: dryRun, client)
       if dryRun { return try await deploy.show(scope) }
       let attached = isAttached ? try await AttachedUp(project, attaching, client) : nil
       let committed = try await deploy.commit(scope)

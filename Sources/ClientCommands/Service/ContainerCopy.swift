@@ -44,7 +44,15 @@ struct ContainerCopy: Sendable {
       throw WarrenError(.invalidArgument, "- stands for a tar archive, which is not for a terminal; use a pipe")
     }
     try await client.require(.commands, options.callOptions)
-    for task in try targets(among: try await choice.tasks(of: service, client: client, options: options)) {
+    let tasks = try targets(among: try await choice.tasks(of: service, client: client, options: options))
+    if isUpload, let task = tasks.first(where: \.status.stopped),
+      try await client.service(task.serviceID, options.callOptions).revision != task.revision
+    {
+      throw WarrenError(
+        .failedPrecondition,
+        "nothing was copied; \(task.displayName) is replaced by an update at its start; start it first")
+    }
+    for task in tasks {
       let remote = "\(task.displayName):\(remotePath)"
       do {
         try await (isUpload ? upload : download)(TaskID(task.id), client, options.streamOptions)
@@ -62,7 +70,9 @@ struct ContainerCopy: Sendable {
     }
     let advice = "see: warren service ps \(service)"
     guard let first = tasks.first(where: hasFiles) else {
-      throw WarrenError(.failedPrecondition, "service \(service) has no running or stopped task; \(advice)")
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(service) has no running or stopped task; start it, or use 'warren volume import'; \(advice)")
     }
     guard isUpload else { return [first] }
     if let other = tasks.first(where: { !hasFiles($0) && !$0.status.state.isTerminal }) {

@@ -80,6 +80,11 @@ package struct ServiceUpdate: Sendable {
       }
       if case (.replicated, .global) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
       if case (.global, .replicated) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
+      if !isDeclared, old.spec.schedule == nil, spec.schedule != nil {
+        throw WarrenError(
+          .invalidArgument,
+          "service \(name) cannot become a scheduled job; that would remove its tasks; create a service for the job")
+      }
       spec.name = name
       spec.task = try transaction.view.assigningPorts(of: spec.task, previous: old.spec.task)
       try transaction.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task)

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 
 extension Deploy {
   /// The deploy that returns a stack to an earlier one.
@@ -36,9 +37,10 @@ extension Deploy {
     for index in services.indices {
       remarks += services[index].dropLivePaths(changedFrom: target, to: current)
     }
-    // A service that was only given the stack's label is no part of any deploy.
+    // A service that was only given the stack's label, or only stored for a run, is no part of any deploy.
     let deployed = current?.images ?? [:]
-    let others = view.services(ofStack: stack.name).map(\.spec.name).filter { deployed[$0] == nil }
+    let others = view.services(ofStack: stack.name).filter { deployed[$0.spec.name] == nil || $0.isDormant }
+      .map(\.spec.name)
     ignoredServices = Set(others.map { $0.lowercased() })
     for var network in target.networks {
       network.id = .random()

@@ -18,6 +18,11 @@ struct AttachedUp: Sendable {
 
   private struct Interrupted: Error {}
 
+  private struct Exit {
+    let service: String
+    let code: Int32
+  }
+
   /// Call it before the deploy.
   init(_ project: Project, _ attaching: AttachOptions, _ client: WarrenClient) async throws {
     self.project = project
@@ -37,15 +42,17 @@ struct AttachedUp: Sendable {
     logs.hasPrefix = !attaching.noLogPrefix
     logs.hasTimestamps = attaching.timestamps
     return try await logs.follow {
-      var status: Int32?
+      var exit: Exit?
       do {
-        status = try await Self.untilSignal { try await watch(shown.isEmpty ? services : shown, among: services) }
+        exit = try await Self.untilSignal { try await watch(shown.isEmpty ? services : shown, among: services) }
       } catch is Interrupted {
         try await stop(services)
         return ExitCodes.interrupted
       }
-      if status != nil { try await stop(services) }
-      guard let key = attaching.exitCodeFrom else { return status ?? 0 }
+      if exit != nil { try await stop(services) }
+      guard let key = attaching.exitCodeFrom, project.serviceName(key) != exit?.service else {
+        return exit?.code ?? 0
+      }
       let containers = try await project.containers(of: project.deployed([key], client), client)
       return containers.first?.exitCode ?? ExitCodes.failed
     }
@@ -58,11 +65,11 @@ struct AttachedUp: Sendable {
       && (named.isEmpty || named.contains(key) || attaching.attachDependencies)
   }
 
-  /// - Returns: the status of the container whose exit stops the others; nil when all have exited by themselves.
-  private func watch(_ watched: [Warren_V1_Service], among services: [Warren_V1_Service]) async throws -> Int32? {
+  /// - Returns: the exit that stops the others; nil when all have exited by themselves.
+  private func watch(_ watched: [Warren_V1_Service], among services: [Warren_V1_Service]) async throws -> Exit? {
     let jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
     var exits = earlierExits
-    var status: Int32?
+    var status: Exit?
     var isStarting = true
     try await ProjectWatch(project: project, services: watched, client: client).run { containers in
       for container in containers {
@@ -71,7 +78,9 @@ struct AttachedUp: Sendable {
         exits[task.id] = exit.at
         Terminal.note("\(container.name.trimmingPrefix("\(project.name)-")) exited with code \(exit.code)")
         let isAwaited = exit.code == 0 && jobs.contains(task.serviceName)
-        if status == nil, !isAwaited, attaching.aborts(on: exit.code) { status = exit.code }
+        if status == nil, !isAwaited, attaching.aborts(on: exit.code) {
+          status = Exit(service: task.serviceName, code: exit.code)
+        }
       }
       if status == nil, isStarting { isStarting = try await checkStart(of: services) }
       return status == nil
@@ -106,7 +115,7 @@ struct AttachedUp: Sendable {
     }
   }
 
-  private static func untilSignal(_ work: @escaping @Sendable () async throws -> Int32?) async throws -> Int32? {
+  private static func untilSignal(_ work: @escaping @Sendable () async throws -> Exit?) async throws -> Exit? {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
     return try await withCancellation(
       when: {

@@ -15,10 +15,12 @@ struct ProjectDeploy {
   private var deployment: Deployment
 
   /// Checks the files, and prepares the images of `keys`.
-  /// - Parameter replicas: by key, in place of the file's.
+  /// - Parameters:
+  ///   - replicas: by key, in place of the file's.
+  ///   - runsOnce: the key of a service whose first exit is the result, so that a failure is not restarted.
   init(
     _ files: ProjectFiles, keys: Set<String>, replicas: [String: Int] = [:], _ preparing: PreparationOptions,
-    isDryRun: Bool = false, _ client: WarrenClient
+    runsOnce: String? = nil, isDryRun: Bool = false, _ client: WarrenClient
   ) async throws {
     let project = files.project
     self.project = project
@@ -27,6 +29,9 @@ struct ProjectDeploy {
     for index in declared.services.indices {
       let count = replicas[project.key(declared.services[index].spec.name)]
       try Self.adjust(&declared.services[index], replicas: count)
+      if project.key(declared.services[index].spec.name) == runsOnce {
+        declared.services[index].spec.task.restart.condition = .none
+      }
     }
     var deploying = try DeployOptions.parse([])
     deploying.dryRun = isDryRun
