@@ -45,7 +45,8 @@ extension ClusterService {
     if digest.isEmpty || digest == imageDigests[revision] { return }
     // A revision that it had before keeps its digest, for rollbacks.
     if old.template(of: revision) != nil { update(to: spec.task, force: true, at: time) }
-    imageDigests[revision] = digest
+    // An image from an archive is never pinned, because no registry has its digest.
+    if old.imageDigests[old.revision] != nil { imageDigests[revision] = digest }
   }
 
   /// Returns to an earlier template, as the revision that had it last, with that revision's image digest. If that

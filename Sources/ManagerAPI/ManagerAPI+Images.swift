@@ -42,7 +42,12 @@ extension ManagerAPI {
       }
       return nil
     }
+    let hasStacks = store.view.services.contains { $0.spec.stack != nil }
+    let before = hasStacks ? try await context.whileConnected { try await node.operations.listImages() } : []
     let images = try await context.whileConnected { try await node.operations.loadImages(archive) }
+    for image in images where before.contains(where: { $0.reference == image.reference && $0.digest != image.digest }) {
+      try await store.update { try $0.noteLoad(of: image) }
+    }
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
   }
 

@@ -45,6 +45,16 @@ extension StoreTransaction {
     try put(task)
   }
 
+  /// An archive has replaced an image. The next deploy of a stack that runs it takes the new one, as after a pull.
+  package mutating func noteLoad(of image: NodeImage) throws {
+    guard view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
+    for var service in view.services where service.spec.stack != nil && service.imageDigests[service.revision] == nil {
+      guard (try? ImageReference(service.spec.task.container.image)) == reference else { continue }
+      service.pulledDigest = image.digest
+      try put(service)
+    }
+  }
+
   /// Notes what a service's tag means now. A service that does not exist yet, or has another image, needs no note:
   /// its next revision resolves the tag anyway.
   package mutating func notePull(of reference: String, digest: String, for name: String) throws {

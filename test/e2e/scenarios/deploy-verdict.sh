@@ -70,6 +70,9 @@ api image load "$MACHINE/next.tar" >/dev/null
 IMAGE=web:next check "with the image the same deploy succeeds" deploy db "$db"
 check "the new task starts from the image" prints 'cat /own 2>/dev/null; cat /hooks' hook
 check "and the old files are removed" eventually 10 layers 1
+"$E2E/../../scripts/web-image.sh" "$MACHINE/next.tar" web:next '{"Test":["NONE"]}'
+api image load "$MACHINE/next.tar" >/dev/null
+IMAGE=web:next check "another image under the same tag is rolled out" says 'Service updated' deploy db "$db"
 check "the stack is deleted" api stack delete db
 check "with the last files" eventually 10 layers 0
 
