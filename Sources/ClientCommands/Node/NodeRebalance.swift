@@ -33,7 +33,7 @@ struct NodeRebalance: AsyncParsableCommand {
       let isText = format.output == .table && !format.quiet
       let wait = ApplyWait(client: client, timeout: options.convergenceTimeout)
       try await wait.wait(for: response.services.map(ApplyResult.init(rolling:))) {
-        if isText { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
+        if isText, !$0.service.control.stopped { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
       }
     }
   }

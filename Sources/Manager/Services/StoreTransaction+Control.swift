@@ -19,6 +19,12 @@ extension StoreTransaction {
           "\(task.displayName) is on node \(node.id), whose version cannot \(action) it; nothing was changed; "
             + "upgrade that node")
       }
+      if action == .restart, task.hasGivenUp, !old.pulledDigest.isEmpty, old.imageDigests[old.revision] == nil {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(task.displayName) has ended, and an archive has replaced its image; nothing was restarted; "
+            + "deploy the new image, or name only the other services")
+      }
       if task.hasGivenUp, !service.control.isStopped { try runAgain(task, now: now) }
     }
     if action != .start { try stopJobRuns(of: service, now: now) }

@@ -71,6 +71,10 @@ struct ProjectDeploy {
       if !plan.findings.contains(where: { $0.kind == .missingExternal }) {
         try await LocalFileSender(client: client, options: project.options).send(plan)
       }
+      Terminal.notes(
+        plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map {
+          "what the run writes to \($0.target) goes to volume \($0.volume.name), not to this machine"
+        })
       return plan.commit
     }
   }
