@@ -28,14 +28,10 @@ package enum Scheduler {
     var load = ClusterLoad(nodes: nodes)
     var pending: [ClusterTask] = []
     var taken: Set<Turn> = []
-    var nodesWithImage: [Turn: NodeID] = [:]
+    var retired: [ServiceID: [Int: [ClusterTask]]] = [:]
     for task in tasks {
       if task.supersededBy != 0 { taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy)) }
-      // Not for the same reference: a forced update spreads the tasks anew.
-      if let next = task.nextImage, next.reference != task.spec.container.image {
-        let turn = Turn(service: task.serviceID, slot: task.slot, revision: next.revision)
-        nodesWithImage[turn] = [nodesWithImage[turn], task.nodeID].compactMap(\.self).min()
-      }
+      if task.retiredAt != nil { retired[task.serviceID, default: [:]][task.slot, default: []].append(task) }
       if task.status.state != .pending { load.add(task, now: now) } else if task.desiredState == .running { pending.append(task) }
     }
     if pending.isEmpty { return ([], [:], nil) }
@@ -51,7 +47,7 @@ package enum Scheduler {
       return isSuccessor == isOther ? isEarlier(left, right) : isSuccessor
     }
     for task in order {
-      let preferred = nodesWithImage[Turn(service: task.serviceID, slot: task.slot, revision: task.revision)]
+      let preferred = nodeWithImage(of: task, after: retired[task.serviceID]?[task.slot] ?? [])
       let next = place(task, preferring: task.run?.preferredNode ?? preferred, on: &load, &binder, now: now)
       if next != task { changed.append(next) }
       if next.status.state == .pending, let since = load.mismatches(of: task).values.min() {
@@ -76,6 +72,15 @@ package enum Scheduler {
     let filters = [AvailabilityFilter()] + filters(for: task, load)
     let fitting = load.nodes.indices.filter { position in filters.allSatisfy { $0.check(load.nodes[position]) == nil } }
     return zip(fitting, load.preferences(fitting, for: task)).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
+  }
+
+  /// Where the task's direct predecessor has had its image fetched.
+  private static func nodeWithImage(of task: ClusterTask, after retired: [ClusterTask]) -> NodeID? {
+    guard let last = retired.min(by: ServicePlanner.isRetiredLater), last.nextImage?.revision == task.revision else {
+      return nil
+    }
+    // Not for the same reference: a forced update spreads the tasks anew.
+    return last.spec.container.image == task.spec.container.image ? nil : last.nodeID
   }
 
   private static func place(
