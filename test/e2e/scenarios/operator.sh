@@ -66,7 +66,8 @@ wait_for(b"# ")
 resize(40, 120)
 # The new size travels on its own: ask until it is there.
 ask(b"until [ \"$(busybox stty size)\" = '40 120' ]; do :; done; echo si''ze", b"size")
-ask(b"echo sta''rted; sleep 1000", b"started")
+# One process prints and waits. A shell would lose a Ctrl-C that comes between two commands.
+ask(b"""busybox awk 'BEGIN { print "sta" "rted"; fflush(); while (1) {} }'""", b"started")
 os.write(terminal, b"\x03")
 wait_for(b"^C")
 os.write(terminal, b"exit 9\n")
