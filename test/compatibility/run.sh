@@ -70,6 +70,13 @@ is_unchanged() {
     "$(jq -r ".$1.services[] | \"✓ Service unchanged: \(.)\"" "$release/expected/stacks.json" | sort)"
 }
 
+# updates_only SERVICES HOST DIRECTORY OPTIONS...
+updates_only() {
+  local report
+  report=$(deploy "${@:2}") || return 1
+  equal "$(sed '/Service unchanged/d; s/^✓ Service updated: //' <<<"$report" | sort | xargs)" "$1"
+}
+
 # No task of the fixtures uses these, so their values come from the manager's store and not from the worker's journal.
 delivers_stored_values() {
   warren_on h1 service create reader --image web:demo --secret api-key --config motd,target=/motd \
@@ -152,17 +159,22 @@ check_reconnected_worker() {
   check "the staged rollout is still staged" \
     holds '.rollout.state == "ROLLOUT_STATE_STAGED"' warren_on h1 service inspect canary
   check "the log of an ended task is readable" has_old_log
-  check "no container was restarted" still_run h2 "$1"
+  check "no container was restarted" still_run h2 "$containers"
 }
 
 check_redeploys() {
-  local before
-  before=$(task_states)
+  local before containers
   check "pins and paths have their records" holds 'map(select(.path) | [.path, .nodeId, .hasData, .services]) | sort ==
     [["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]]' \
     warren_on h1 volume list
   check "so has the copy of a relative path" \
     holds '.origin.path == "./pages"' warren_on h1 volume inspect notes_pages-15718756
+  check "nothing was restarted before a deploy" still_run h2 "$1"
+  check "the first deploy gives the servers Compose's life cycle and live paths, and leaves the job alone" \
+    updates_only 'shop_db shop_web' h2 /srv/shop --context shop
+  check "also in the other stack" updates_only notes_app h1 "$MACHINE/checkout/notes"
+  before=$(task_states)
+  containers=$(runs h2)
   check "a stack from the worker is unchanged when deployed there" is_unchanged shop h2 /srv/shop --context shop
   check "and when deployed from elsewhere" is_unchanged shop h1 "$MACHINE/checkout/shop" --prune
   check "a stack from elsewhere is unchanged when deployed there" is_unchanged notes h1 "$MACHINE/checkout/notes"

@@ -90,6 +90,9 @@ package struct ServiceUpdate: Sendable {
       try transaction.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task)
       var template = try transaction.bindSecrets(of: spec.task, previous: old.spec.task)
       if isDeclared, template.means(old.spec.task) { template = old.spec.task }
+      if isDeclared, restoration == nil, keepsTemplate(of: old, for: template, in: transaction.view) {
+        template = old.spec.task
+      }
       for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart]
       where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
         spec[keyPath: list] = old.spec[keyPath: list]
@@ -109,12 +112,39 @@ package struct ServiceUpdate: Sendable {
     return new
   }
 
+  /// Whether the file is unchanged, and only the place or the version of the client makes the template differ.
+  private func keepsTemplate(of old: ClusterService, for declared: TaskSpec, in view: StoreView) -> Bool {
+    let stored = old.spec.task
+    var template = declared
+    // A laptop sends the same files without their original.
+    if template.container.options.livePaths.isEmpty {
+      template.container.options.livePaths = stored.container.options.livePaths
+    }
+    if template.means(stored) { return true }
+    // A migration of 0.2.0 must not run again only because this version reads its file with other defaults.
+    guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0, view.hasCompleted(old) else {
+      return false
+    }
+    return template.withoutComposeDefaults.means(stored.withoutComposeDefaults)
+  }
+
   private static func modeChange(of name: String) -> WarrenError {
     WarrenError(.invalidArgument, "the mode of service \(name) cannot be changed; its tasks are placed by it; delete the service and create it anew")
   }
 }
 
 extension TaskSpec {
+  fileprivate var withoutComposeDefaults: TaskSpec {
+    var task = self
+    task.liveness?.waitsForFirstSuccess = false
+    task.container.allowNewPrivileges = false
+    task.container.options.keepsFiles = false
+    task.container.options.livePaths = []
+    task.container.options.unsetEnv = []
+    task.container.updateSecretReferences { $1.isOwnedByUser = false }
+    return task
+  }
+
   fileprivate func means(_ other: TaskSpec) -> Bool {
     var (own, other) = (meaning, other.meaning)
     guard (try? ImageReference(own.container.image)) == (try? ImageReference(other.container.image)) else { return false }
