@@ -12,11 +12,13 @@ leader() { w "$1" cluster info | awk '/Leader ID:/ { print $3 }'; }
 refuses() {
   local pattern=$1 host=$2 before
   shift 2
-  before=$(w "$host" node list)
+  before=$(members "$host")
   if w "$host" "$@" >"$log/refused" 2>&1; then cat "$log/refused"; return 1; fi
   { grep -q "$pattern" "$log/refused" && equal "$(wc -l <"$log/refused")" 1; } || { cat "$log/refused"; return 1; }
-  equal "$(w "$host" node list)" "$before"
+  equal "$(members "$host")" "$before"
 }
+# Without their states: a lost node may be noticed between two looks.
+members() { w "$1" node list -o json | jq -c 'map({id, roles, availability, leaving, memberId})'; }
 
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only --node-down 4s --metrics-addr off
 manager_token=$(w h1 cluster join-token manager -q) worker_token=$(w h1 cluster join-token worker -q)
