@@ -89,7 +89,7 @@ import Testing
       "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun",
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
-      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckSecondPort",
+      "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]
