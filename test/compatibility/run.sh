@@ -159,8 +159,11 @@ check_reconnected_worker() {
   check "the staged rollout is still staged" \
     holds '.rollout.state == "ROLLOUT_STATE_STAGED"' warren_on h1 service inspect canary
   check "the log of an ended task is readable" has_old_log
-  check "no container was restarted" still_run h2 "$containers"
+  check "no container was restarted" still_run h2 "$1"
 }
+
+# ./site is now the path itself, with its own mode, and no longer a copy.
+view_redeployed_files() { view_files | sed 's|/site/index.html 0:0 644|/site/index.html 0:0 444|'; }
 
 check_redeploys() {
   local before containers
@@ -180,8 +183,8 @@ check_redeploys() {
   check "a stack from elsewhere is unchanged when deployed there" is_unchanged notes h1 "$MACHINE/checkout/notes"
   check "and when deployed on the worker" is_unchanged notes h2 /srv/notes --context shop
   check "no task was touched" equal "$(task_states)" "$before"
-  check "no container was restarted" still_run h2 "$1"
-  check "the job did not run again, and no file changed" matches files view_files
+  check "no container was restarted" still_run h2 "$containers"
+  check "the job did not run again, and no file changed" matches files view_redeployed_files
 }
 
 check_stack_deletion() {
