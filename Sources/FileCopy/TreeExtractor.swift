@@ -5,7 +5,7 @@ import SystemPackage
 
 /// Unpacks a tar archive by the path rules of `docker cp`. https://docs.docker.com/reference/cli/docker/container/cp/
 package struct TreeExtractor: Sendable {
-  /// Who owns the new files.
+  /// The owner of the new files.
   package enum Ownership: Sendable {
     case caller
     case archive
