@@ -17,8 +17,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let dataRecords = FeatureLevel(rawValue: 6)
   package static let compose = FeatureLevel(rawValue: 7)
   package static let commands = FeatureLevel(rawValue: 8)
+  package static let safeguards = FeatureLevel(rawValue: 9)
   /// The level of this version.
-  package static let current = commands
+  package static let current = safeguards
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -33,6 +34,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .dataRecords: "records of paths and the trash"
     case .compose: "hooks, fixed addresses and other Compose settings"
     case .commands: "jobs, rebalancing and commands for containers"
+    case .safeguards: "image records, alerts and backups"
     default: "the features of level \(rawValue)"
     }
   }
