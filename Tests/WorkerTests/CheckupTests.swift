@@ -35,6 +35,22 @@ struct CheckupTests {
 
   private func at(_ seconds: Double) -> Timestamp { start + .milliseconds(Int64(seconds * 1000)) }
 
+  @Test func oneProbeDecidesEqualReadinessAndLivenessChecks() {
+    let shared = check { $0.retries = 1 }
+    var (machine, begun) = running {
+      $0.readiness = shared
+      $0.liveness = shared
+      $0.liveness?.waitsForFirstSuccess = true
+    }
+    let probes = begun.filter { if case .probe = $0 { true } else { false } }
+    #expect(probes == [.probe(.readiness, shared, after: .zero)])
+
+    #expect(!machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(11)).contains(.stop))
+    _ = machine.handle(.probed(.readiness, attempt: 0, well), now: at(12))
+    #expect(machine.record.status.health == TaskHealth(state: .healthy, isReady: true))
+    #expect(machine.handle(.probed(.readiness, attempt: 0, unwell()), now: at(22)).contains(.stop))
+  }
+
   @Test func untilItIsReadyATaskIsInNoPort() {
     let readiness = check()
     var (machine, begun) = running { $0.readiness = readiness }

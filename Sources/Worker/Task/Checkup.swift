@@ -40,11 +40,21 @@ package struct Checkup: Sendable {
     if findings.isEmpty { return nil }
   }
 
-  var roles: [Role] { [.readiness, .liveness, .image].filter { findings[$0] != nil } }
+  /// The roles that are probed.
+  var roles: [Role] { sharesProbe ? [.readiness] : [.readiness, .liveness, .image].filter { findings[$0] != nil } }
+
+  /// Whether one check decides both readiness and liveness, as a Compose `healthcheck` does. Two probes would run it
+  /// twice in each interval, and could disagree.
+  private var sharesProbe: Bool {
+    guard let readiness = check(.readiness), var liveness = check(.liveness) else { return false }
+    liveness.waitsForFirstSuccess = readiness.waitsForFirstSuccess
+    return liveness == readiness
+  }
 
   func check(_ role: Role) -> HealthCheck? { findings[role]?.check }
 
   mutating func take(_ outcome: ProbeOutcome, of role: Role, now: Timestamp) {
+    if role == .readiness, sharesProbe { take(outcome, of: .liveness, now: now) }
     guard var finding = findings[role] else { return }
     let passed = finding.takenAt.map { now - $0 } ?? .zero
     // So much does not pass between two probes: the clock was set, as on boards that know the time only once they have a network.
