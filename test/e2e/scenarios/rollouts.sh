@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034
+# suite: test-all
 # The leader killed at each phase of a rollout, bad versions, and changes of mind, on three managers and two workers; all the while requests to
 # both workers' published ports, none of which may fail, and at least four tasks in them.
 machine_power_off
