@@ -193,7 +193,7 @@ let package = Package(
       "ManagerAPI",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "Manager", "OCI",
-        "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto",
+        "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto",
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
     library(

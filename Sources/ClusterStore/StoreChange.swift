@@ -14,6 +14,7 @@ package indirect enum StoreChange: Sendable, Equatable {
   case secretValue(old: SecretValue?, new: SecretValue?)
   case volume(old: ClusterVolume?, new: ClusterVolume?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
+  case image(old: ImageRecord?, new: ImageRecord?)
   case stack(old: ClusterStack?, new: ClusterStack?)
   case stackDeploy(old: StackDeploy?, new: StackDeploy?)
   case operation(old: ClusterOperation?, new: ClusterOperation?)
@@ -30,6 +31,7 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .secretValue: .secretValue
     case .volume: .volume
     case .network: .network
+    case .image: .image
     case .stack: .stack
     case .stackDeploy: .stackDeploy
     case .operation: .operation

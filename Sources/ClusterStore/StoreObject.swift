@@ -6,6 +6,7 @@ package import WarrenProto
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
   case network = 12, stack, stackDeploy, operation
+  case image = 17
 
   package var objectType: any StoreObject.Type {
     switch self {
@@ -19,6 +20,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .request: RequestRecord.self
     case .secretValue: SecretValue.self
     case .network: ClusterNetwork.self
+    case .image: ImageRecord.self
     case .stack: ClusterStack.self
     case .stackDeploy: StackDeploy.self
     case .operation: ClusterOperation.self
@@ -163,6 +165,14 @@ extension ClusterNetwork: StoreObject {
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .network(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .networks }
+}
+
+extension ImageRecord: StoreObject {
+  package static let objectKind = StoreObjectKind.image
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.imageTable }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .image(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .image(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension ClusterStack: StoreObject {

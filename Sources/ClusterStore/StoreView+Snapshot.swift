@@ -25,6 +25,7 @@ extension StoreView {
     message.secretValues = sorted(secretValueTable).map(\.wire)
     message.volumes = sorted(volumeTable).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
+    message.images = sorted(imageTable).map(\.wire)
     message.stacks = sorted(stackTable).map(\.wire)
     message.stackDeploys = sorted(stackDeployTable).map(\.wire)
     message.operations = sorted(operationTable).map(\.wire)
@@ -56,6 +57,7 @@ extension StoreView {
       for wire in message.secretValues { set(SecretValue(wire: wire)) }
       for wire in message.volumes { set(try ClusterVolume(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }
+      for wire in message.images { set(ImageRecord(wire: wire)) }
       for wire in message.stacks { set(try ClusterStack(wire: wire)) }
       for wire in message.stackDeploys { set(try StackDeploy(wire: wire)) }
       for wire in message.operations { set(try ClusterOperation(wire: wire)) }

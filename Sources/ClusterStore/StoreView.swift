@@ -15,6 +15,7 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var secretValueTable = StoreTable<SecretValue>()
   package internal(set) var volumeTable = StoreTable<ClusterVolume>()
   package internal(set) var networkTable = StoreTable<ClusterNetwork>()
+  package internal(set) var imageTable = StoreTable<ImageRecord>()
   package internal(set) var stackTable = StoreTable<ClusterStack>()
   package internal(set) var stackDeployTable = StoreTable<StackDeploy>()
   package internal(set) var operationTable = StoreTable<ClusterOperation>()
@@ -36,6 +37,8 @@ extension StoreView {
 
   package func node(_ id: NodeID) -> ClusterNode? { nodeTable[id] }
   package var nodes: StoreTable<ClusterNode> { nodeTable }
+
+  package var images: StoreTable<ImageRecord> { imageTable }
 
   package func service(_ id: ServiceID) -> ClusterService? { serviceTable[id] }
   /// Without regard to case.

@@ -20,7 +20,7 @@ extension StoreEvent {
       case .stackDeploy(nil, let new?): [.make(new)]
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
-      case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .operation, .request: []
+      case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: []
       }
     }.map { event in
       var event = event

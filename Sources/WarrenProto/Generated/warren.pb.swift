@@ -1212,6 +1212,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case stack // = 13
   case stackDeploy // = 14
   case operation // = 15
+  case image // = 17
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1236,6 +1237,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 13: self = .stack
     case 14: self = .stackDeploy
     case 15: self = .operation
+    case 17: self = .image
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1258,6 +1260,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .stack: return 13
     case .stackDeploy: return 14
     case .operation: return 15
+    case .image: return 17
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1280,6 +1283,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .stack,
     .stackDeploy,
     .operation,
+    .image,
   ]
 
 }
@@ -5139,6 +5143,14 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .stackDeploy(newValue)}
   }
 
+  package var image: Warren_V1_ImageRecord {
+    get {
+      if case .image(let v)? = change {return v}
+      return Warren_V1_ImageRecord()
+    }
+    set {change = .image(newValue)}
+  }
+
   package var operation: Warren_V1_Operation {
     get {
       if case .operation(let v)? = change {return v}
@@ -5165,6 +5177,7 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case network(Warren_V1_Network)
     case stack(Warren_V1_Stack)
     case stackDeploy(Warren_V1_StackDeploy)
+    case image(Warren_V1_ImageRecord)
     case operation(Warren_V1_Operation)
 
   }
@@ -5226,6 +5239,8 @@ package nonisolated struct Warren_V1_StoreSnapshot: Sendable {
   package var stacks: [Warren_V1_Stack] = []
 
   package var stackDeploys: [Warren_V1_StackDeploy] = []
+
+  package var images: [Warren_V1_ImageRecord] = []
 
   package var operations: [Warren_V1_Operation] = []
 
@@ -7420,11 +7435,54 @@ package nonisolated struct Warren_V1_Image: Sendable {
 
   package var inUse: Bool = false
 
+  /// In ListImages: when an administrator first loaded this name. Unset unless the image matches its record.
+  package var recordedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_recordedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_recordedAt = newValue}
+  }
+  /// Returns true if `recordedAt` has been explicitly set.
+  package var hasRecordedAt: Bool {self._recordedAt != nil}
+  /// Clears the value of `recordedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRecordedAt() {self._recordedAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _createdAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _recordedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// An image that an administrator has loaded or built. Needs feature level 9.
+package nonisolated struct Warren_V1_ImageRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var reference: String = String()
+
+  package var meta: Warren_V1_Meta {
+    get {_meta ?? Warren_V1_Meta()}
+    set {_meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {self._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {self._meta = nil}
+
+  /// of its indexes and manifests
+  package var digests: [String] = []
+
+  package var archiveBytes: Int64 = 0
+
+  /// the nodes that have it
+  package var nodeIds: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _meta: Warren_V1_Meta? = nil
 }
 
 /// Of calls about images, the node is the one whose images are meant; empty: the manager that is asked.
@@ -9248,7 +9306,7 @@ nonisolated extension Warren_V1_OperationStep: SwiftProtobuf._ProtoNameProviding
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -14868,7 +14926,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15072,6 +15130,19 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .operation(v)
         }
       }()
+      case 17: try {
+        var v: Warren_V1_ImageRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .image(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .image(v)
+        }
+      }()
       default: break
       }
     }
@@ -15146,6 +15217,10 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .operation(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
     }()
+    case .image?: try {
+      guard case .image(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -15196,7 +15271,7 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15219,6 +15294,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       case 13: try { try decoder.decodeRepeatedMessageField(value: &self.stacks) }()
       case 14: try { try decoder.decodeRepeatedMessageField(value: &self.stackDeploys) }()
       case 15: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
+      case 17: try { try decoder.decodeRepeatedMessageField(value: &self.images) }()
       default: break
       }
     }
@@ -15274,6 +15350,9 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     if !self.operations.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 15)
     }
+    if !self.images.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.images, fieldNumber: 17)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -15292,6 +15371,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     if lhs.networks != rhs.networks {return false}
     if lhs.stacks != rhs.stacks {return false}
     if lhs.stackDeploys != rhs.stackDeploys {return false}
+    if lhs.images != rhs.images {return false}
     if lhs.operations != rhs.operations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -19069,7 +19149,7 @@ nonisolated extension Warren_V1_SignalTaskResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Image"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}digest\0\u{3}size_bytes\0\u{3}created_at\0\u{3}node_id\0\u{3}in_use\0\u{3}recorded_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19083,6 +19163,7 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 4: try { try decoder.decodeSingularMessageField(value: &self._createdAt) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.inUse) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._recordedAt) }()
       default: break
       }
     }
@@ -19111,6 +19192,9 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.inUse != false {
       try visitor.visitSingularBoolField(value: self.inUse, fieldNumber: 6)
     }
+    try { if let v = self._recordedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -19121,6 +19205,61 @@ nonisolated extension Warren_V1_Image: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs._createdAt != rhs._createdAt {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.inUse != rhs.inUse {return false}
+    if lhs._recordedAt != rhs._recordedAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ImageRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImageRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reference\0\u{1}meta\0\u{1}digests\0\u{3}archive_bytes\0\u{3}node_ids\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.reference) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.digests) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.archiveBytes) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.nodeIds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.reference.isEmpty {
+      try visitor.visitSingularStringField(value: self.reference, fieldNumber: 1)
+    }
+    try { if let v = self._meta {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.digests.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.digests, fieldNumber: 3)
+    }
+    if self.archiveBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.archiveBytes, fieldNumber: 4)
+    }
+    if !self.nodeIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodeIds, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImageRecord, rhs: Warren_V1_ImageRecord) -> Bool {
+    if lhs.reference != rhs.reference {return false}
+    if lhs._meta != rhs._meta {return false}
+    if lhs.digests != rhs.digests {return false}
+    if lhs.archiveBytes != rhs.archiveBytes {return false}
+    if lhs.nodeIds != rhs.nodeIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -35,4 +35,12 @@ extension RandomModel {
     value.pullPolicy = pick(ContainerOptions.PullPolicy.allCases)
     return value
   }
+
+  mutating func imageRecord() -> ImageRecord {
+    var value = ImageRecord(reference: text(), digests: Set(texts()), archiveBytes: Int64(int(0...1_000_000)))
+    value.meta = meta()
+    value.nodes = Set(texts().map { NodeID($0) })
+    value.unknown = unknown()
+    return value
+  }
 }

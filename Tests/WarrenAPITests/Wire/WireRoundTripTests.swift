@@ -17,6 +17,7 @@ struct WireRoundTripTests {
     WireKind({ $0.secretValue() }, wire: { $0.wire }, model: { SecretValue(wire: $0) }),
     WireKind({ $0.volume() }, wire: { $0.wire }, model: { try ClusterVolume(wire: $0) }),
     WireKind({ $0.network() }, wire: { $0.wire }, model: { ClusterNetwork(wire: $0) }),
+    WireKind({ $0.imageRecord() }, wire: { $0.wire }, model: { ImageRecord(wire: $0) }),
     WireKind({ $0.request() }, wire: { $0.wire }, model: { try RequestRecord(wire: $0) }),
     WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
     WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
@@ -42,7 +43,7 @@ struct WireRoundTripTests {
     // Only responses of the API, or the CLI, fill these in.
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
-    "Usage.name", "Usage.cpu_percent", "Usage.tasks",
+    "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "Volume.deleted_at", "Volume.empty",
     // It holds only what a node keeps of a volume. The round trip still compares that.

@@ -1,0 +1,23 @@
+package import ClusterModel
+import SwiftProtobuf
+package import WarrenProto
+
+extension ImageRecord {
+  package init(wire: Warren_V1_ImageRecord) {
+    self.init(reference: wire.reference, digests: Set(wire.digests), archiveBytes: wire.archiveBytes)
+    meta = Meta(wire: wire.meta)
+    nodes = Set(wire.nodeIds.map { NodeID($0) })
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_ImageRecord {
+    .with {
+      $0.reference = id.rawValue
+      $0.meta = meta.wire
+      $0.digests = digests.sorted()
+      $0.archiveBytes = archiveBytes
+      $0.nodeIds = nodes.map(\.rawValue).sorted()
+      $0.restore(unknown)
+    }
+  }
+}
