@@ -58,6 +58,14 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
+  /// Why no task may mount it. Unlike a `Transfer`, it outlasts a change of leader.
+  package enum Hold: UInt8, Sendable {
+    /// The cluster was restored without the machine that had the data.
+    case lost = 1
+    /// A restore is replacing the files of the path.
+    case switching
+  }
+
   package enum Disposal: UInt8, Sendable {
     case trash = 1
     case delete
@@ -78,6 +86,7 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var hasData = false
   package var owner: Owner?
   package var transfer: Transfer?
+  package var hold: Hold?
   /// Grows whenever a task is placed with it, which makes a concurrent move or deletion start over.
   package var bindings: UInt64 = 0
   /// Oldest first.

@@ -98,6 +98,7 @@ extension StoreTransaction {
     }
     var volume = volume
     (volume.dataID, volume.nodeID, volume.hasData, volume.transfer) = (data, node, node != nil, nil)
+    volume.hold = nil
     // Its slot's next task makes another.
     if volume.owner != nil, node == nil { try remove(volume) } else { try put(volume) }
   }

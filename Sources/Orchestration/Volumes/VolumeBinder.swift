@@ -29,6 +29,7 @@ package struct VolumeBinder {
   /// By the lower-case name of their service, which may have been deleted and created again.
   private var anonymous: [String: [ClusterVolume]] = [:]
   private var paths = PathRecords([])
+  private var lockedPaths: [ClusterVolume] = []
   /// In lower case.
   private var pathNames: Set<String> = []
   /// By the lower-case name of the service whose network they share.
@@ -52,6 +53,7 @@ package struct VolumeBinder {
       anonymous[owner.serviceName.lowercased(), default: []].append(volume)
     }
     paths = PathRecords(transaction.volumes)
+    lockedPaths = transaction.volumes.filter { Self.lock($0) != nil && $0.hostPath != nil }.sorted { $0.id < $1.id }
     pathNames = Set(transaction.volumes.filter(\.isPath).map { $0.name.lowercased() })
     for service in transaction.services where !service.spec.task.networkOf.isEmpty && !service.deleting {
       sidecars[service.spec.task.networkOf.lowercased(), default: []].append(service)
@@ -94,6 +96,7 @@ package struct VolumeBinder {
         demand.preferred = nodeOfStack(for: mount, of: task) ?? demand.preferred
         continue
       }
+      if claims.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
@@ -150,6 +153,7 @@ package struct VolumeBinder {
   /// Gives the task its volumes and paths, and those that have no node yet this one.
   /// - Returns: why it cannot be placed there after all.
   mutating func bind(_ task: inout ClusterTask, to node: ClusterNode, now: Timestamp) -> String? {
+    if let lock = lockOnPaths(of: task, on: node.id) { return lock }
     var bound: [Bound] = []
     for mount in task.spec.namedVolumes {
       let name = volumeName(for: mount, of: task, on: node)
@@ -304,5 +308,27 @@ package struct VolumeBinder {
     return own.sorted { (rank($0), $0.name) < (rank($1), $1.name) }
   }
 
-  private static func lock(_ volume: ClusterVolume) -> String? { volume.transfer.map { "volume \(volume.name) is being \($0.action)" } }
+  /// A restore replaces all that is in a directory, so it also holds the mounts above and below it.
+  private func lockOnPaths(of task: ClusterTask, on node: NodeID) -> String? {
+    for path in task.spec.container.mounts.compactMap(\.dataPath) {
+      let record = lockedPaths.first { $0.nodeID == node && $0.hostPath?.overlaps(path: path) == true }
+      if let record { return Self.lock(record) }
+    }
+    return nil
+  }
+
+  private static func lock(_ volume: ClusterVolume) -> String? {
+    if let transfer = volume.transfer { return "volume \(volume.name) is being \(transfer.action)" }
+    let name = volume.name == volume.path ? volume.id.rawValue : volume.name
+    let subject = volume.isPath ? volume.path : "volume \(volume.name)"
+    switch volume.hold {
+    case nil: return nil
+    case .lost:
+      return "\(subject) waits for its data, which was on a lost machine; if 'warren operation list' shows no restore, "
+        + "run 'warren backup restore --lost', or start without it: warren volume release \(name)"
+    case .switching:
+      return "\(subject) is being restored; if 'warren operation list' shows no restore, "
+        + "run: warren backup restore \(name)"
+    }
+  }
 }

@@ -9,6 +9,7 @@ extension ClusterVolume {
     (nodeID, dataID, hasData, bindings) = (wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), wire.dataID, wire.hasData_p, wire.bindings)
     if wire.hasOwner { owner = Owner(wire: wire.owner) }
     if wire.hasTransfer { transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term) }
+    if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, default: nil, field: "Volume.hold") }
     lastUsers = wire.lastUsers.map { User(service: $0.serviceName, stack: $0.stack, slot: Int($0.slot)) }
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
     path = wire.path
@@ -33,6 +34,7 @@ extension ClusterVolume {
         $0.term = transfer.term
       }
     }
+    if let hold { message.hold = Warren_V1_VolumeHold(hold) }
     message.lastUsers = lastUsers.map { user in
       .with {
         $0.serviceName = user.service

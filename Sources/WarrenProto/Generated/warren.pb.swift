@@ -842,6 +842,48 @@ package nonisolated enum Warren_V1_PeerPath: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+package nonisolated enum Warren_V1_VolumeHold: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+
+  /// the cluster was restored without the machine that had the data
+  case lost // = 1
+
+  /// a restore is replacing the files of the path
+  case switching // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .lost
+    case 2: self = .switching
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .lost: return 1
+    case .switching: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_VolumeHold] = [
+    .unspecified,
+    .lost,
+    .switching,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_Disposal: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
 
@@ -4374,6 +4416,12 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   package var hasTransfer: Bool {_storage._transfer != nil}
   /// Clears the value of `transfer`. Subsequent reads from it will return its default value.
   package mutating func clearTransfer() {_uniqueStorage()._transfer = nil}
+
+  /// nor while this is set; needs feature level 9
+  package var hold: Warren_V1_VolumeHold {
+    get {_storage._hold}
+    set {_uniqueStorage()._hold = newValue}
+  }
 
   /// never in answers
   package var bindings: UInt64 {
@@ -9281,6 +9329,10 @@ nonisolated extension Warren_V1_PeerPath: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PEER_PATH_UNSPECIFIED\0\u{1}PEER_PATH_DIRECT\0\u{1}PEER_PATH_RELAYED\0\u{1}PEER_PATH_UNREACHABLE\0\u{1}PEER_PATH_IDLE\0")
 }
 
+nonisolated extension Warren_V1_VolumeHold: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0VOLUME_HOLD_UNSPECIFIED\0\u{1}VOLUME_HOLD_LOST\0\u{1}VOLUME_HOLD_SWITCHING\0")
+}
+
 nonisolated extension Warren_V1_Disposal: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DISPOSAL_UNSPECIFIED\0\u{1}DISPOSAL_TRASH\0\u{1}DISPOSAL_DELETE\0")
 }
@@ -13743,7 +13795,7 @@ nonisolated extension Warren_V1_Peer: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{4}\u{11}sealed_options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{4}\u{11}sealed_options\0\u{2}\u{1e}hold\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -13757,6 +13809,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _hasData_p: Bool = false
     var _owner: Warren_V1_VolumeOwner? = nil
     var _transfer: Warren_V1_VolumeTransfer? = nil
+    var _hold: Warren_V1_VolumeHold = .unspecified
     var _bindings: UInt64 = 0
     var _lastUsers: [Warren_V1_VolumeUser] = []
     var _usedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
@@ -13791,6 +13844,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _hasData_p = source._hasData_p
       _owner = source._owner
       _transfer = source._transfer
+      _hold = source._hold
       _bindings = source._bindings
       _lastUsers = source._lastUsers
       _usedAt = source._usedAt
@@ -13846,6 +13900,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._deletedAt) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._empty) }()
         case 40: try { try decoder.decodeSingularBytesField(value: &_storage._sealedOptions) }()
+        case 70: try { try decoder.decodeSingularEnumField(value: &_storage._hold) }()
         default: break
         }
       }
@@ -13930,6 +13985,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._sealedOptions.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._sealedOptions, fieldNumber: 40)
       }
+      if _storage._hold != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._hold, fieldNumber: 70)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -13950,6 +14008,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._hasData_p != rhs_storage._hasData_p {return false}
         if _storage._owner != rhs_storage._owner {return false}
         if _storage._transfer != rhs_storage._transfer {return false}
+        if _storage._hold != rhs_storage._hold {return false}
         if _storage._bindings != rhs_storage._bindings {return false}
         if _storage._lastUsers != rhs_storage._lastUsers {return false}
         if _storage._usedAt != rhs_storage._usedAt {return false}

@@ -26,6 +26,7 @@ extension RandomModel {
     value.hasData = bool()
     value.owner = optional { $0.volumeOwner() }
     value.transfer = optional { .init(action: $0.text(), dataID: $0.text(), term: $0.uint64()) }
+    value.hold = pick([nil, .lost, .switching])
     value.bindings = uint64()
     value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
     value.usedAt = optional { $0.time() }
