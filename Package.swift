@@ -212,6 +212,7 @@ let package = Package(
         "HostNetwork", "Listeners", "Manager", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
         "ProgramSupport", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
+        .asyncHTTPClient, .nioHTTP1, .nioSSL,
       ],
       small),
     library(

@@ -26,6 +26,9 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   /// By lower-case name: when the volumes that were last deleted or released were given up. A directory of that name
   /// that has not been used since is not taken for the volume's data.
   package var discardedVolumes: [String: Timestamp] = [:]
+  package var silences: [AlertSilence] = []
+  /// The newest long-lived context of each name.
+  package var contexts: [ContextRecord] = []
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

@@ -26,6 +26,8 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
   package var runtimeProblem = ""
   /// Set while the disk that holds its images is nearly full.
   package var diskPressure = ""
+  /// Nil in the store when there are none, and in a worker's report before its first check.
+  package var faults: NodeFaults?
   /// Fingerprints of the public keys whose certificates are this node's: of its newest, and of the one it renewed that with.
   package var keys: [String] = []
   /// When the cluster had last been restored from a backup as `keys` was written: of certificates from before that, only those of these keys are

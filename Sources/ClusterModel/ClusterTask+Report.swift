@@ -16,6 +16,7 @@ extension ClusterTask {
     var task = self
     let runsOn = status.state == .running && status.attempt == next.attempt
     if !runsOn { task.runningSince = next.state == .running ? now : nil }
+    task.crashes = crashes(after: next, at: now)
     task.status = next
     return .changed(task)
   }

@@ -27,6 +27,7 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var provenAt: Timestamp?
   /// When the managers heard that its present attempt runs, by their clock: its node's may be another.
   package var runningSince: Timestamp?
+  package var crashes: CrashStreak?
   /// Runs beside those that serve, in no published port.
   package var isStandby = false
   /// When it was no longer meant to run.

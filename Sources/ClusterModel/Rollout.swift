@@ -23,6 +23,8 @@ package struct Rollout: Hashable, Sendable {
   package var message = ""
   /// A failure paused it, not a person. The next deploy of its stack resumes it.
   package var isPausedByFailure = false
+  /// A failed update began this rollback, not a person.
+  package var isRolledBackByFailure = false
   /// It moves tasks, and changes no template. `from` is still that of the rollout before it.
   package var isRebalance = false
   /// How many new tasks have failed, since it was last resumed.

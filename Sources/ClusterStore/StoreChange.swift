@@ -14,6 +14,7 @@ package indirect enum StoreChange: Sendable, Equatable {
   case secretValue(old: SecretValue?, new: SecretValue?)
   case volume(old: ClusterVolume?, new: ClusterVolume?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
+  case alert(old: AlertReceiver?, new: AlertReceiver?)
   case image(old: ImageRecord?, new: ImageRecord?)
   case stack(old: ClusterStack?, new: ClusterStack?)
   case stackDeploy(old: StackDeploy?, new: StackDeploy?)
@@ -31,6 +32,7 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .secretValue: .secretValue
     case .volume: .volume
     case .network: .network
+    case .alert: .alert
     case .image: .image
     case .stack: .stack
     case .stackDeploy: .stackDeploy

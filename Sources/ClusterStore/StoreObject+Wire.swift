@@ -27,6 +27,7 @@ extension Warren_V1_StoreChange.OneOf_Change {
       case .secretValue(let wire): return SecretValue(wire: wire)
       case .volume(let wire): return try ClusterVolume(wire: wire)
       case .network(let wire): return ClusterNetwork(wire: wire)
+      case .alertReceiver(let wire): return try AlertReceiver(wire: wire)
       case .image(let wire): return ImageRecord(wire: wire)
       case .stack(let wire): return try ClusterStack(wire: wire)
       case .stackDeploy(let wire): return try StackDeploy(wire: wire)

@@ -7,6 +7,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
   case network = 12, stack, stackDeploy, operation
   case image = 17
+  case alert = 18
 
   package var objectType: any StoreObject.Type {
     switch self {
@@ -20,6 +21,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .request: RequestRecord.self
     case .secretValue: SecretValue.self
     case .network: ClusterNetwork.self
+    case .alert: AlertReceiver.self
     case .image: ImageRecord.self
     case .stack: ClusterStack.self
     case .stackDeploy: StackDeploy.self
@@ -172,6 +174,15 @@ extension ImageRecord: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.imageTable }
   package static func change(old: Self?, new: Self?) -> StoreChange { .image(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .image(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .safeguards }
+}
+
+extension AlertReceiver: StoreObject {
+  package static let objectKind = StoreObjectKind.alert
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertTable }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .alert(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .alertReceiver(object.wire) }
+  package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 

@@ -25,6 +25,7 @@ extension StoreView {
     message.secretValues = sorted(secretValueTable).map(\.wire)
     message.volumes = sorted(volumeTable).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
+    message.alertReceivers = sorted(alertTable).map(\.wire)
     message.images = sorted(imageTable).map(\.wire)
     message.stacks = sorted(stackTable).map(\.wire)
     message.stackDeploys = sorted(stackDeployTable).map(\.wire)
@@ -57,6 +58,7 @@ extension StoreView {
       for wire in message.secretValues { set(SecretValue(wire: wire)) }
       for wire in message.volumes { set(try ClusterVolume(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }
+      for wire in message.alertReceivers { set(try AlertReceiver(wire: wire)) }
       for wire in message.images { set(ImageRecord(wire: wire)) }
       for wire in message.stacks { set(try ClusterStack(wire: wire)) }
       for wire in message.stackDeploys { set(try StackDeploy(wire: wire)) }

@@ -15,6 +15,7 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var secretValueTable = StoreTable<SecretValue>()
   package internal(set) var volumeTable = StoreTable<ClusterVolume>()
   package internal(set) var networkTable = StoreTable<ClusterNetwork>()
+  package internal(set) var alertTable = StoreTable<AlertReceiver>()
   package internal(set) var imageTable = StoreTable<ImageRecord>()
   package internal(set) var stackTable = StoreTable<ClusterStack>()
   package internal(set) var stackDeployTable = StoreTable<StackDeploy>()
@@ -75,6 +76,10 @@ extension StoreView {
   package func network(named name: String) -> ClusterNetwork? { networkTable.named(name) }
   /// Without `default`.
   package var networks: StoreTable<ClusterNetwork> { networkTable }
+
+  package func alertReceiver(_ id: AlertReceiver.ID) -> AlertReceiver? { alertTable[id] }
+  package func alertReceiver(named name: String) -> AlertReceiver? { alertTable.named(name) }
+  package var alertReceivers: StoreTable<AlertReceiver> { alertTable }
 
   package func stack(_ name: String) -> ClusterStack? { stackTable[Identifier(name)] }
   package var stacks: StoreTable<ClusterStack> { stackTable }

@@ -21,6 +21,7 @@ extension StoreEvent {
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
       case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: []
+      case .alert: []
       }
     }.map { event in
       var event = event

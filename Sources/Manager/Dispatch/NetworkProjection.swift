@@ -18,6 +18,7 @@ struct NetworkChange {
     case .task(let old, let new): records = [old, new, new.flatMap { view.task($0.id) }].map { $0?.networkRecord }
     case .network(let old, let new): records = [old, new, new.flatMap { view.network(named: $0.name) }].map { $0?.networkRecord }
     case .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .image, .operation, .request: return nil
+    case .alert: return nil
     }
     if records[0] == records[1] { return nil }
     (versions, latest) = (records.prefix(2).compactMap(\.self), records[2])

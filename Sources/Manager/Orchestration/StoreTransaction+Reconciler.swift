@@ -45,6 +45,7 @@ extension StoreChange {
       old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
     case .volume(let old, let new): old?.placement != new?.placement
     case .token, .secret, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: false
+    case .alert: false
     }
   }
 }

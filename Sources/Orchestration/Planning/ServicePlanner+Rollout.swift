@@ -184,7 +184,11 @@ extension ServicePlanner {
     var message = reason
     let rollsBack = service.rolloutPolicy.failureAction == .rollback
     if let rollout = service.rollout, rollout.kind == .update, !rollout.isRebalance, rollsBack {
-      do { return try service.rollBack(to: rollout.from, because: reason, at: now) } catch {
+      do {
+        try service.rollBack(to: rollout.from, because: reason, at: now)
+        service.rollout?.isRolledBackByFailure = true
+        return
+      } catch {
         // There is nothing to go back to any more.
         message += "; \(error.message)"
       }

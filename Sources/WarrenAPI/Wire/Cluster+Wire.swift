@@ -24,6 +24,8 @@ extension Cluster {
     if !wire.requestedRange.isEmpty { requestedRange = try ClusterRange(wire.requestedRange) }
     verifiesData = wire.verifiesData
     discardedVolumes = wire.discardedVolumes.mapValues(Timestamp.init(wire:))
+    silences = wire.silences.map(AlertSilence.init(wire:))
+    contexts = wire.contexts.map(ContextRecord.init(wire:))
     unknown = UnknownFields(of: wire)
   }
 
@@ -49,6 +51,8 @@ extension Cluster {
     message.requestedRange = requestedRange?.description ?? ""
     message.verifiesData = verifiesData
     message.discardedVolumes = discardedVolumes.mapValues(\.wire)
+    message.silences = silences.map(\.wire)
+    message.contexts = contexts.map(\.wire)
     message.restore(unknown)
     return message
   }

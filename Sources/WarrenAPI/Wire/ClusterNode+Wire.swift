@@ -23,6 +23,7 @@ extension ClusterNode {
     leaving = wire.leaving
     forced = wire.forced
     diskPressure = wire.diskPressure
+    if wire.hasFaults { faults = NodeFaults(wire: wire.faults) }
     for block in wire.blocks { blocks.append(try IPv4Subnet(block)) }
     if wire.relayLane != 0 { relayLane = Int(wire.relayLane) }
     unknown = UnknownFields(of: wire)
@@ -50,6 +51,7 @@ extension ClusterNode {
     node.leaving = leaving
     node.forced = forced
     node.diskPressure = diskPressure
+    if let faults { node.faults = faults.wire }
     node.blocks = blocks.map(\.description)
     node.relayLane = UInt32(relayLane ?? 0)
     node.restore(unknown)

@@ -12,6 +12,7 @@ extension ClusterTask {
     status = try TaskStatus(wire: wire.status)
     if wire.hasProvenAt { provenAt = Timestamp(wire: wire.provenAt) }
     if wire.hasRunningSince { runningSince = Timestamp(wire: wire.runningSince) }
+    if wire.hasCrashes { crashes = CrashStreak(wire: wire.crashes) }
     isStandby = wire.standby
     if wire.hasRetiredAt { retiredAt = Timestamp(wire: wire.retiredAt) }
     supersededBy = wire.supersededBy
@@ -43,6 +44,7 @@ extension ClusterTask {
     message.status = status.wire
     if let provenAt { message.provenAt = provenAt.wire }
     if let runningSince { message.runningSince = runningSince.wire }
+    if let crashes { message.crashes = crashes.wire }
     message.standby = isStandby
     if let retiredAt { message.retiredAt = retiredAt.wire }
     message.supersededBy = supersededBy

@@ -16,6 +16,7 @@ extension Rollout {
     promotions = Int(wire.promotions)
     if wire.hasPromotedAt { promotedAt = Timestamp(wire: wire.promotedAt) }
     isPausedByFailure = wire.pausedByFailure
+    isRolledBackByFailure = wire.rolledBackByFailure
     isRebalance = wire.rebalance
     unknown = UnknownFields(of: wire)
   }
@@ -37,6 +38,7 @@ extension Rollout {
     wire.promotions = UInt32(clamping: promotions)
     if let promotedAt { wire.promotedAt = promotedAt.wire }
     wire.pausedByFailure = isPausedByFailure
+    wire.rolledBackByFailure = isRolledBackByFailure
     wire.rebalance = isRebalance
     wire.restore(unknown)
     return wire

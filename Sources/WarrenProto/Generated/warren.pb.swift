@@ -1046,6 +1046,96 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
 }
 
+package nonisolated enum Warren_V1_ConditionSeverity: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case warning // = 1
+  case critical // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .warning
+    case 2: self = .critical
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .warning: return 1
+    case .critical: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_ConditionSeverity] = [
+    .unspecified,
+    .warning,
+    .critical,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case json // = 1
+  case ntfy // = 2
+  case slack // = 3
+  case discord // = 4
+
+  /// a GET request every minute, and no conditions
+  case heartbeat // = 5
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .json
+    case 2: self = .ntfy
+    case 3: self = .slack
+    case 4: self = .discord
+    case 5: self = .heartbeat
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .json: return 1
+    case .ntfy: return 2
+    case .slack: return 3
+    case .discord: return 4
+    case .heartbeat: return 5
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_AlertFormat] = [
+    .unspecified,
+    .json,
+    .ntfy,
+    .slack,
+    .discord,
+    .heartbeat,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_Severity: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -1255,6 +1345,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case stackDeploy // = 14
   case operation // = 15
   case image // = 17
+  case alert // = 18
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1280,6 +1371,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 14: self = .stackDeploy
     case 15: self = .operation
     case 17: self = .image
+    case 18: self = .alert
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1303,6 +1395,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .stackDeploy: return 14
     case .operation: return 15
     case .image: return 17
+    case .alert: return 18
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1326,6 +1419,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .stackDeploy,
     .operation,
     .image,
+    .alert,
   ]
 
 }
@@ -1639,6 +1733,17 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
     set {_uniqueStorage()._discardedVolumes = newValue}
   }
 
+  /// Needs feature level 9.
+  package var silences: [Warren_V1_AlertSilence] {
+    get {_storage._silences}
+    set {_uniqueStorage()._silences = newValue}
+  }
+
+  package var contexts: [Warren_V1_ContextRecord] {
+    get {_storage._contexts}
+    set {_uniqueStorage()._contexts = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1855,6 +1960,16 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
     get {_storage._diskPressure}
     set {_uniqueStorage()._diskPressure = newValue}
   }
+
+  /// Absent in the store when there are none, and in a worker's report before its first check.
+  package var faults: Warren_V1_NodeFaults {
+    get {_storage._faults ?? Warren_V1_NodeFaults()}
+    set {_uniqueStorage()._faults = newValue}
+  }
+  /// Returns true if `faults` has been explicitly set.
+  package var hasFaults: Bool {_storage._faults != nil}
+  /// Clears the value of `faults`. Subsequent reads from it will return its default value.
+  package mutating func clearFaults() {_uniqueStorage()._faults = nil}
 
   /// Set in answers while this manager's clock is far from the majority's; never stored.
   package var clockProblem: String {
@@ -2522,6 +2637,12 @@ package nonisolated struct Warren_V1_Rollout: @unchecked Sendable {
   package var pausedByFailure: Bool {
     get {_storage._pausedByFailure}
     set {_uniqueStorage()._pausedByFailure = newValue}
+  }
+
+  /// a failed update began this rollback, not a person
+  package var rolledBackByFailure: Bool {
+    get {_storage._rolledBackByFailure}
+    set {_uniqueStorage()._rolledBackByFailure = newValue}
   }
 
   /// it moves tasks, and changes no template
@@ -3706,6 +3827,15 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
   /// Clears the value of `runningSince`. Subsequent reads from it will return its default value.
   package mutating func clearRunningSince() {_uniqueStorage()._runningSince = nil}
 
+  package var crashes: Warren_V1_CrashStreak {
+    get {_storage._crashes ?? Warren_V1_CrashStreak()}
+    set {_uniqueStorage()._crashes = newValue}
+  }
+  /// Returns true if `crashes` has been explicitly set.
+  package var hasCrashes: Bool {_storage._crashes != nil}
+  /// Clears the value of `crashes`. Subsequent reads from it will return its default value.
+  package mutating func clearCrashes() {_uniqueStorage()._crashes = nil}
+
   /// It runs beside those that serve, in no published port.
   package var standby: Bool {
     get {_storage._standby}
@@ -4793,6 +4923,601 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+/// What only a node itself can see.
+package nonisolated struct Warren_V1_NodeFaults: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var diskLow: Bool = false
+
+  /// only when that is soon
+  package var certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_certificateExpiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_certificateExpiresAt = newValue}
+  }
+  /// Returns true if `certificateExpiresAt` has been explicitly set.
+  package var hasCertificateExpiresAt: Bool {self._certificateExpiresAt != nil}
+  /// Clears the value of `certificateExpiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificateExpiresAt() {self._certificateExpiresAt = nil}
+
+  package var unreachablePeers: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// A task's recent crashes, by the managers' clock.
+package nonisolated struct Warren_V1_CrashStreak: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var count: UInt32 = 0
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var lastAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastAt = newValue}
+  }
+  /// Returns true if `lastAt` has been explicitly set.
+  package var hasLastAt: Bool {self._lastAt != nil}
+  /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastAt() {self._lastAt = nil}
+
+  /// between the last two crashes
+  package var lastRun: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_lastRun ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_lastRun = newValue}
+  }
+  /// Returns true if `lastRun` has been explicitly set.
+  package var hasLastRun: Bool {self._lastRun != nil}
+  /// Clears the value of `lastRun`. Subsequent reads from it will return its default value.
+  package mutating func clearLastRun() {self._lastRun = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastRun: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// An exported context, kept to warn before it expires.
+package nonisolated struct Warren_V1_ContextRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var serial: String = String()
+
+  package var expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_expiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_expiresAt = newValue}
+  }
+  /// Returns true if `expiresAt` has been explicitly set.
+  package var hasExpiresAt: Bool {self._expiresAt != nil}
+  /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearExpiresAt() {self._expiresAt = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_ConditionSubject: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// such as cluster, node, stack or service
+  package var kind: String = String()
+
+  /// empty for the cluster
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Something that is wrong now. Programs read the kind, never the texts.
+package nonisolated struct Warren_V1_Condition: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// equal for as long as it is the same incident
+  package var id: String = String()
+
+  /// such as crash-loop; later versions add kinds
+  package var kind: String = String()
+
+  package var severity: Warren_V1_ConditionSeverity = .unspecified
+
+  package var subject: Warren_V1_ConditionSubject {
+    get {_subject ?? Warren_V1_ConditionSubject()}
+    set {_subject = newValue}
+  }
+  /// Returns true if `subject` has been explicitly set.
+  package var hasSubject: Bool {self._subject != nil}
+  /// Clears the value of `subject`. Subsequent reads from it will return its default value.
+  package mutating func clearSubject() {self._subject = nil}
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var summary: String = String()
+
+  package var nextStep: String = String()
+
+  /// may quote a program's output; alerts leave it out
+  package var detail: String = String()
+
+  package var nodes: [String] = []
+
+  package var services: [String] = []
+
+  package var stacks: [String] = []
+
+  package var silenced: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _subject: Warren_V1_ConditionSubject? = nil
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_AlertReceiver: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var format: Warren_V1_AlertFormat {
+    get {_storage._format}
+    set {_uniqueStorage()._format = newValue}
+  }
+
+  package var after: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._after ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._after = newValue}
+  }
+  /// Returns true if `after` has been explicitly set.
+  package var hasAfter: Bool {_storage._after != nil}
+  /// Clears the value of `after`. Subsequent reads from it will return its default value.
+  package mutating func clearAfter() {_uniqueStorage()._after = nil}
+
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
+
+  /// never in answers of the API
+  package var sealedURL: Data {
+    get {_storage._sealedURL}
+    set {_uniqueStorage()._sealedURL = newValue}
+  }
+
+  package var redactedURL: String {
+    get {_storage._redactedURL}
+    set {_uniqueStorage()._redactedURL = newValue}
+  }
+
+  package var notices: [Warren_V1_AlertNotice] {
+    get {_storage._notices}
+    set {_uniqueStorage()._notices = newValue}
+  }
+
+  /// absent if the last delivery succeeded
+  package var failure: Warren_V1_DeliveryFailure {
+    get {_storage._failure ?? Warren_V1_DeliveryFailure()}
+    set {_uniqueStorage()._failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  package var hasFailure: Bool {_storage._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  package mutating func clearFailure() {_uniqueStorage()._failure = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The latest message about one condition for one receiver.
+package nonisolated struct Warren_V1_AlertNotice: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var condition: Warren_V1_Condition {
+    get {_storage._condition ?? Warren_V1_Condition()}
+    set {_uniqueStorage()._condition = newValue}
+  }
+  /// Returns true if `condition` has been explicitly set.
+  package var hasCondition: Bool {_storage._condition != nil}
+  /// Clears the value of `condition`. Subsequent reads from it will return its default value.
+  package mutating func clearCondition() {_uniqueStorage()._condition = nil}
+
+  /// set if the message is the recovery
+  package var endedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._endedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._endedAt = newValue}
+  }
+  /// Returns true if `endedAt` has been explicitly set.
+  package var hasEndedAt: Bool {_storage._endedAt != nil}
+  /// Clears the value of `endedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearEndedAt() {_uniqueStorage()._endedAt = nil}
+
+  package var delivered: Bool {
+    get {_storage._delivered}
+    set {_uniqueStorage()._delivered = newValue}
+  }
+
+  package var flapHold: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._flapHold ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._flapHold = newValue}
+  }
+  /// Returns true if `flapHold` has been explicitly set.
+  package var hasFlapHold: Bool {_storage._flapHold != nil}
+  /// Clears the value of `flapHold`. Subsequent reads from it will return its default value.
+  package mutating func clearFlapHold() {_uniqueStorage()._flapHold = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_DeliveryFailure: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var count: UInt32 = 0
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var lastAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastAt = newValue}
+  }
+  /// Returns true if `lastAt` has been explicitly set.
+  package var hasLastAt: Bool {self._lastAt != nil}
+  /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastAt() {self._lastAt = nil}
+
+  package var retryAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_retryAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_retryAt = newValue}
+  }
+  /// Returns true if `retryAt` has been explicitly set.
+  package var hasRetryAt: Bool {self._retryAt != nil}
+  /// Clears the value of `retryAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRetryAt() {self._retryAt = nil}
+
+  package var reason: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _retryAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_AlertSilence: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var subject: Warren_V1_ConditionSubject {
+    get {_subject ?? Warren_V1_ConditionSubject()}
+    set {_subject = newValue}
+  }
+  /// Returns true if `subject` has been explicitly set.
+  package var hasSubject: Bool {self._subject != nil}
+  /// Clears the value of `subject`. Subsequent reads from it will return its default value.
+  package mutating func clearSubject() {self._subject = nil}
+
+  package var until: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_until = newValue}
+  }
+  /// Returns true if `until` has been explicitly set.
+  package var hasUntil: Bool {self._until != nil}
+  /// Clears the value of `until`. Subsequent reads from it will return its default value.
+  package mutating func clearUntil() {self._until = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _subject: Warren_V1_ConditionSubject? = nil
+  fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_GetStatusRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// always set
+  package var healthy: Bool {
+    get {_healthy ?? false}
+    set {_healthy = newValue}
+  }
+  /// Returns true if `healthy` has been explicitly set.
+  package var hasHealthy: Bool {self._healthy != nil}
+  /// Clears the value of `healthy`. Subsequent reads from it will return its default value.
+  package mutating func clearHealthy() {self._healthy = nil}
+
+  /// the critical ones first
+  package var conditions: [Warren_V1_Condition] = []
+
+  /// how many more there are
+  package var omitted: UInt32 = 0
+
+  package var silences: [Warren_V1_AlertSilence] = []
+
+  package var nodes: UInt32 = 0
+
+  package var services: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _healthy: Bool? = nil
+}
+
+package nonisolated struct Warren_V1_AddAlertRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var url: String = String()
+
+  package var format: Warren_V1_AlertFormat = .unspecified
+
+  /// absent = 1 minute
+  package var after: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_after ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_after = newValue}
+  }
+  /// Returns true if `after` has been explicitly set.
+  package var hasAfter: Bool {self._after != nil}
+  /// Clears the value of `after`. Subsequent reads from it will return its default value.
+  package mutating func clearAfter() {self._after = nil}
+
+  package var stack: String = String()
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _after: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_AddAlertResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var alert: Warren_V1_AlertReceiver {
+    get {_alert ?? Warren_V1_AlertReceiver()}
+    set {_alert = newValue}
+  }
+  /// Returns true if `alert` has been explicitly set.
+  package var hasAlert: Bool {self._alert != nil}
+  /// Clears the value of `alert`. Subsequent reads from it will return its default value.
+  package mutating func clearAlert() {self._alert = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _alert: Warren_V1_AlertReceiver? = nil
+}
+
+package nonisolated struct Warren_V1_ListAlertsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var page: Warren_V1_Page {
+    get {_page ?? Warren_V1_Page()}
+    set {_page = newValue}
+  }
+  /// Returns true if `page` has been explicitly set.
+  package var hasPage: Bool {self._page != nil}
+  /// Clears the value of `page`. Subsequent reads from it will return its default value.
+  package mutating func clearPage() {self._page = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _page: Warren_V1_Page? = nil
+}
+
+package nonisolated struct Warren_V1_ListAlertsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var alerts: [Warren_V1_AlertReceiver] = []
+
+  package var nextPageToken: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_TestAlertRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_TestAlertResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeleteAlertRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeleteAlertResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_SilenceAlertsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// NAME, node/NAME, stack/NAME or service/NAME; empty = the cluster
+  package var target: String = String()
+
+  /// zero ends the silence
+  package var duration: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_duration ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_duration = newValue}
+  }
+  /// Returns true if `duration` has been explicitly set.
+  package var hasDuration: Bool {self._duration != nil}
+  /// Clears the value of `duration`. Subsequent reads from it will return its default value.
+  package mutating func clearDuration() {self._duration = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _duration: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_SilenceAlertsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var silence: Warren_V1_AlertSilence {
+    get {_silence ?? Warren_V1_AlertSilence()}
+    set {_silence = newValue}
+  }
+  /// Returns true if `silence` has been explicitly set.
+  package var hasSilence: Bool {self._silence != nil}
+  /// Clears the value of `silence`. Subsequent reads from it will return its default value.
+  package mutating func clearSilence() {self._silence = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _silence: Warren_V1_AlertSilence? = nil
+}
+
 /// One statement of a plan, or of an operation's result. Programs read the kind, never the text.
 package nonisolated struct Warren_V1_Finding: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -5207,6 +5932,14 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .operation(newValue)}
   }
 
+  package var alertReceiver: Warren_V1_AlertReceiver {
+    get {
+      if case .alertReceiver(let v)? = change {return v}
+      return Warren_V1_AlertReceiver()
+    }
+    set {change = .alertReceiver(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
@@ -5227,6 +5960,7 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case stackDeploy(Warren_V1_StackDeploy)
     case image(Warren_V1_ImageRecord)
     case operation(Warren_V1_Operation)
+    case alertReceiver(Warren_V1_AlertReceiver)
 
   }
 
@@ -5247,56 +5981,106 @@ package nonisolated struct Warren_V1_ObjectReference: Sendable {
   package init() {}
 }
 
-package nonisolated struct Warren_V1_StoreSnapshot: Sendable {
+package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1, plus the cluster's feature level
-  package var format: UInt32 = 0
+  package var format: UInt32 {
+    get {_storage._format}
+    set {_uniqueStorage()._format = newValue}
+  }
 
-  package var index: UInt64 = 0
+  package var index: UInt64 {
+    get {_storage._index}
+    set {_uniqueStorage()._index = newValue}
+  }
 
   package var cluster: Warren_V1_Cluster {
-    get {_cluster ?? Warren_V1_Cluster()}
-    set {_cluster = newValue}
+    get {_storage._cluster ?? Warren_V1_Cluster()}
+    set {_uniqueStorage()._cluster = newValue}
   }
   /// Returns true if `cluster` has been explicitly set.
-  package var hasCluster: Bool {self._cluster != nil}
+  package var hasCluster: Bool {_storage._cluster != nil}
   /// Clears the value of `cluster`. Subsequent reads from it will return its default value.
-  package mutating func clearCluster() {self._cluster = nil}
+  package mutating func clearCluster() {_uniqueStorage()._cluster = nil}
 
-  package var nodes: [Warren_V1_Node] = []
+  package var nodes: [Warren_V1_Node] {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
-  package var services: [Warren_V1_Service] = []
+  package var services: [Warren_V1_Service] {
+    get {_storage._services}
+    set {_uniqueStorage()._services = newValue}
+  }
 
-  package var tasks: [Warren_V1_Task] = []
+  package var tasks: [Warren_V1_Task] {
+    get {_storage._tasks}
+    set {_uniqueStorage()._tasks = newValue}
+  }
 
-  package var tokens: [Warren_V1_JoinToken] = []
+  package var tokens: [Warren_V1_JoinToken] {
+    get {_storage._tokens}
+    set {_uniqueStorage()._tokens = newValue}
+  }
 
-  package var secrets: [Warren_V1_Secret] = []
+  package var secrets: [Warren_V1_Secret] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
+  }
 
-  package var volumes: [Warren_V1_Volume] = []
+  package var volumes: [Warren_V1_Volume] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
 
-  package var requests: [Warren_V1_RequestRecord] = []
+  package var requests: [Warren_V1_RequestRecord] {
+    get {_storage._requests}
+    set {_uniqueStorage()._requests = newValue}
+  }
 
-  package var secretValues: [Warren_V1_SecretValue] = []
+  package var secretValues: [Warren_V1_SecretValue] {
+    get {_storage._secretValues}
+    set {_uniqueStorage()._secretValues = newValue}
+  }
 
-  package var networks: [Warren_V1_Network] = []
+  package var networks: [Warren_V1_Network] {
+    get {_storage._networks}
+    set {_uniqueStorage()._networks = newValue}
+  }
 
-  package var stacks: [Warren_V1_Stack] = []
+  package var stacks: [Warren_V1_Stack] {
+    get {_storage._stacks}
+    set {_uniqueStorage()._stacks = newValue}
+  }
 
-  package var stackDeploys: [Warren_V1_StackDeploy] = []
+  package var stackDeploys: [Warren_V1_StackDeploy] {
+    get {_storage._stackDeploys}
+    set {_uniqueStorage()._stackDeploys = newValue}
+  }
 
-  package var images: [Warren_V1_ImageRecord] = []
+  package var images: [Warren_V1_ImageRecord] {
+    get {_storage._images}
+    set {_uniqueStorage()._images = newValue}
+  }
 
-  package var operations: [Warren_V1_Operation] = []
+  package var operations: [Warren_V1_Operation] {
+    get {_storage._operations}
+    set {_uniqueStorage()._operations = newValue}
+  }
+
+  package var alertReceivers: [Warren_V1_AlertReceiver] {
+    get {_storage._alertReceivers}
+    set {_uniqueStorage()._alertReceivers = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _cluster: Warren_V1_Cluster? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_Page: Sendable {
@@ -9341,6 +10125,14 @@ nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0")
 }
 
+nonisolated extension Warren_V1_ConditionSeverity: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CONDITION_SEVERITY_UNSPECIFIED\0\u{1}CONDITION_SEVERITY_WARNING\0\u{1}CONDITION_SEVERITY_CRITICAL\0")
+}
+
+nonisolated extension Warren_V1_AlertFormat: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ALERT_FORMAT_UNSPECIFIED\0\u{1}ALERT_FORMAT_JSON\0\u{1}ALERT_FORMAT_NTFY\0\u{1}ALERT_FORMAT_SLACK\0\u{1}ALERT_FORMAT_DISCORD\0\u{1}ALERT_FORMAT_HEARTBEAT\0")
+}
+
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SEVERITY_UNSPECIFIED\0\u{1}SEVERITY_INFO\0\u{1}SEVERITY_WARNING\0")
 }
@@ -9358,7 +10150,7 @@ nonisolated extension Warren_V1_OperationStep: SwiftProtobuf._ProtoNameProviding
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -9423,7 +10215,7 @@ nonisolated extension Warren_V1_Meta: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -9441,6 +10233,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _requestedRange: String = String()
     var _verifiesData: Bool = false
     var _discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
+    var _silences: [Warren_V1_AlertSilence] = []
+    var _contexts: [Warren_V1_ContextRecord] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9466,6 +10260,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _requestedRange = source._requestedRange
       _verifiesData = source._verifiesData
       _discardedVolumes = source._discardedVolumes
+      _silences = source._silences
+      _contexts = source._contexts
     }
   }
 
@@ -9499,6 +10295,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._requestedRange) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._verifiesData) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &_storage._discardedVolumes) }()
+        case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._silences) }()
+        case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
         default: break
         }
       }
@@ -9556,6 +10354,12 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._discardedVolumes.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: _storage._discardedVolumes, fieldNumber: 15)
       }
+      if !_storage._silences.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._silences, fieldNumber: 40)
+      }
+      if !_storage._contexts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._contexts, fieldNumber: 41)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9580,6 +10384,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._requestedRange != rhs_storage._requestedRange {return false}
         if _storage._verifiesData != rhs_storage._verifiesData {return false}
         if _storage._discardedVolumes != rhs_storage._discardedVolumes {return false}
+        if _storage._silences != rhs_storage._silences {return false}
+        if _storage._contexts != rhs_storage._contexts {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9750,7 +10556,7 @@ nonisolated extension Warren_V1_Resources: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Node"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}roles\0\u{1}labels\0\u{1}availability\0\u{1}description\0\u{1}state\0\u{1}message\0\u{3}api_address\0\u{3}raft_address\0\u{3}runtime_problem\0\u{1}keys\0\u{3}member_id\0\u{1}authority\0\u{1}leaving\0\u{1}forced\0\u{4}\u{4}drain_deadline\0\u{3}keys_since\0\u{3}drained_by_administrator\0\u{3}disk_pressure\0\u{3}clock_problem\0\u{1}blocks\0\u{3}relay_lane\0\u{3}network_problem\0\u{2}\u{d}faults\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -9773,6 +10579,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _keysSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _drainedByAdministrator: Bool = false
     var _diskPressure: String = String()
+    var _faults: Warren_V1_NodeFaults? = nil
     var _clockProblem: String = String()
     var _blocks: [String] = []
     var _relayLane: UInt32 = 0
@@ -9807,6 +10614,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _keysSince = source._keysSince
       _drainedByAdministrator = source._drainedByAdministrator
       _diskPressure = source._diskPressure
+      _faults = source._faults
       _clockProblem = source._clockProblem
       _blocks = source._blocks
       _relayLane = source._relayLane
@@ -9853,6 +10661,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 25: try { try decoder.decodeRepeatedStringField(value: &_storage._blocks) }()
         case 26: try { try decoder.decodeSingularUInt32Field(value: &_storage._relayLane) }()
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._networkProblem) }()
+        case 40: try { try decoder.decodeSingularMessageField(value: &_storage._faults) }()
         default: break
         }
       }
@@ -9937,6 +10746,9 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._networkProblem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._networkProblem, fieldNumber: 27)
       }
+      try { if let v = _storage._faults {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9966,6 +10778,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._keysSince != rhs_storage._keysSince {return false}
         if _storage._drainedByAdministrator != rhs_storage._drainedByAdministrator {return false}
         if _storage._diskPressure != rhs_storage._diskPressure {return false}
+        if _storage._faults != rhs_storage._faults {return false}
         if _storage._clockProblem != rhs_storage._clockProblem {return false}
         if _storage._blocks != rhs_storage._blocks {return false}
         if _storage._relayLane != rhs_storage._relayLane {return false}
@@ -10800,7 +11613,7 @@ nonisolated extension Warren_V1_ServiceRevision: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Rollout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}state\0\u{3}from_revision\0\u{3}to_revision\0\u{3}started_at\0\u{3}ended_at\0\u{1}message\0\u{1}failures\0\u{3}failed_tasks\0\u{3}last_lines\0\u{1}strategy\0\u{1}keep\0\u{3}canary_weights\0\u{1}promotions\0\u{3}promoted_at\0\u{3}paused_by_failure\0\u{1}rebalance\0\u{4}\u{17}rolled_back_by_failure\0")
 
   fileprivate class _StorageClass {
     var _kind: Warren_V1_RolloutKind = .unspecified
@@ -10819,6 +11632,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
     var _promotions: UInt32 = 0
     var _promotedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _pausedByFailure: Bool = false
+    var _rolledBackByFailure: Bool = false
     var _rebalance: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
@@ -10846,6 +11660,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       _promotions = source._promotions
       _promotedAt = source._promotedAt
       _pausedByFailure = source._pausedByFailure
+      _rolledBackByFailure = source._rolledBackByFailure
       _rebalance = source._rebalance
     }
   }
@@ -10882,6 +11697,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._promotedAt) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._pausedByFailure) }()
         case 17: try { try decoder.decodeSingularBoolField(value: &_storage._rebalance) }()
+        case 40: try { try decoder.decodeSingularBoolField(value: &_storage._rolledBackByFailure) }()
         default: break
         }
       }
@@ -10945,6 +11761,9 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._rebalance != false {
         try visitor.visitSingularBoolField(value: _storage._rebalance, fieldNumber: 17)
       }
+      if _storage._rolledBackByFailure != false {
+        try visitor.visitSingularBoolField(value: _storage._rolledBackByFailure, fieldNumber: 40)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10970,6 +11789,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._promotions != rhs_storage._promotions {return false}
         if _storage._promotedAt != rhs_storage._promotedAt {return false}
         if _storage._pausedByFailure != rhs_storage._pausedByFailure {return false}
+        if _storage._rolledBackByFailure != rhs_storage._rolledBackByFailure {return false}
         if _storage._rebalance != rhs_storage._rebalance {return false}
         return true
       }
@@ -12732,7 +13552,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{2}\u{c}crashes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -12747,6 +13567,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _status: Warren_V1_TaskStatus? = nil
     var _provenAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _runningSince: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _crashes: Warren_V1_CrashStreak? = nil
     var _standby: Bool = false
     var _retiredAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _supersededBy: UInt64 = 0
@@ -12785,6 +13606,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _status = source._status
       _provenAt = source._provenAt
       _runningSince = source._runningSince
+      _crashes = source._crashes
       _standby = source._standby
       _retiredAt = source._retiredAt
       _supersededBy = source._supersededBy
@@ -12847,6 +13669,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 26: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._run) }()
+        case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         default: break
         }
       }
@@ -12943,6 +13766,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._run {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
       } }()
+      try { if let v = _storage._crashes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12964,6 +13790,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._status != rhs_storage._status {return false}
         if _storage._provenAt != rhs_storage._provenAt {return false}
         if _storage._runningSince != rhs_storage._runningSince {return false}
+        if _storage._crashes != rhs_storage._crashes {return false}
         if _storage._standby != rhs_storage._standby {return false}
         if _storage._retiredAt != rhs_storage._retiredAt {return false}
         if _storage._supersededBy != rhs_storage._supersededBy {return false}
@@ -14553,6 +15380,1022 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
   }
 }
 
+nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.diskLow) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._certificateExpiresAt) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.unreachablePeers) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.diskLow != false {
+      try visitor.visitSingularBoolField(value: self.diskLow, fieldNumber: 1)
+    }
+    try { if let v = self._certificateExpiresAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.unreachablePeers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unreachablePeers, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_NodeFaults, rhs: Warren_V1_NodeFaults) -> Bool {
+    if lhs.diskLow != rhs.diskLow {return false}
+    if lhs._certificateExpiresAt != rhs._certificateExpiresAt {return false}
+    if lhs.unreachablePeers != rhs.unreachablePeers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CrashStreak: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CrashStreak"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{3}last_run\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._lastRun) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 1)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._lastAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._lastRun {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CrashStreak, rhs: Warren_V1_CrashStreak) -> Bool {
+    if lhs.count != rhs.count {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs._lastAt != rhs._lastAt {return false}
+    if lhs._lastRun != rhs._lastRun {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ContextRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ContextRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}serial\0\u{3}expires_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.serial) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._expiresAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.serial.isEmpty {
+      try visitor.visitSingularStringField(value: self.serial, fieldNumber: 2)
+    }
+    try { if let v = self._expiresAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ContextRecord, rhs: Warren_V1_ContextRecord) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.serial != rhs.serial {return false}
+    if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ConditionSubject: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ConditionSubject"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ConditionSubject, rhs: Warren_V1_ConditionSubject) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Condition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Condition"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}severity\0\u{1}subject\0\u{1}since\0\u{1}summary\0\u{3}next_step\0\u{1}detail\0\u{1}nodes\0\u{1}services\0\u{1}stacks\0\u{1}silenced\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.severity) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._subject) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.summary) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.nextStep) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.detail) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.services) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.stacks) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.silenced) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 2)
+    }
+    if self.severity != .unspecified {
+      try visitor.visitSingularEnumField(value: self.severity, fieldNumber: 3)
+    }
+    try { if let v = self._subject {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.summary.isEmpty {
+      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 6)
+    }
+    if !self.nextStep.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextStep, fieldNumber: 7)
+    }
+    if !self.detail.isEmpty {
+      try visitor.visitSingularStringField(value: self.detail, fieldNumber: 8)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 9)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.services, fieldNumber: 10)
+    }
+    if !self.stacks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.stacks, fieldNumber: 11)
+    }
+    if self.silenced != false {
+      try visitor.visitSingularBoolField(value: self.silenced, fieldNumber: 12)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Condition, rhs: Warren_V1_Condition) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.severity != rhs.severity {return false}
+    if lhs._subject != rhs._subject {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs.summary != rhs.summary {return false}
+    if lhs.nextStep != rhs.nextStep {return false}
+    if lhs.detail != rhs.detail {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.stacks != rhs.stacks {return false}
+    if lhs.silenced != rhs.silenced {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AlertReceiver: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AlertReceiver"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}format\0\u{1}after\0\u{1}stack\0\u{3}sealed_url\0\u{3}redacted_url\0\u{1}notices\0\u{1}failure\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _name: String = String()
+    var _format: Warren_V1_AlertFormat = .unspecified
+    var _after: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _stack: String = String()
+    var _sealedURL: Data = Data()
+    var _redactedURL: String = String()
+    var _notices: [Warren_V1_AlertNotice] = []
+    var _failure: Warren_V1_DeliveryFailure? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _meta = source._meta
+      _name = source._name
+      _format = source._format
+      _after = source._after
+      _stack = source._stack
+      _sealedURL = source._sealedURL
+      _redactedURL = source._redactedURL
+      _notices = source._notices
+      _failure = source._failure
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularEnumField(value: &_storage._format) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._after) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 7: try { try decoder.decodeSingularBytesField(value: &_storage._sealedURL) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._redactedURL) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._notices) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 3)
+      }
+      if _storage._format != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._format, fieldNumber: 4)
+      }
+      try { if let v = _storage._after {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 6)
+      }
+      if !_storage._sealedURL.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sealedURL, fieldNumber: 7)
+      }
+      if !_storage._redactedURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._redactedURL, fieldNumber: 8)
+      }
+      if !_storage._notices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._notices, fieldNumber: 9)
+      }
+      try { if let v = _storage._failure {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AlertReceiver, rhs: Warren_V1_AlertReceiver) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._format != rhs_storage._format {return false}
+        if _storage._after != rhs_storage._after {return false}
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._sealedURL != rhs_storage._sealedURL {return false}
+        if _storage._redactedURL != rhs_storage._redactedURL {return false}
+        if _storage._notices != rhs_storage._notices {return false}
+        if _storage._failure != rhs_storage._failure {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AlertNotice"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}condition\0\u{3}ended_at\0\u{1}delivered\0\u{3}flap_hold\0")
+
+  fileprivate class _StorageClass {
+    var _condition: Warren_V1_Condition? = nil
+    var _endedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _delivered: Bool = false
+    var _flapHold: SwiftProtobuf.Google_Protobuf_Duration? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _condition = source._condition
+      _endedAt = source._endedAt
+      _delivered = source._delivered
+      _flapHold = source._flapHold
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._condition) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._endedAt) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._delivered) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._flapHold) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._condition {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._endedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._delivered != false {
+        try visitor.visitSingularBoolField(value: _storage._delivered, fieldNumber: 3)
+      }
+      try { if let v = _storage._flapHold {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AlertNotice, rhs: Warren_V1_AlertNotice) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._condition != rhs_storage._condition {return false}
+        if _storage._endedAt != rhs_storage._endedAt {return false}
+        if _storage._delivered != rhs_storage._delivered {return false}
+        if _storage._flapHold != rhs_storage._flapHold {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeliveryFailure: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeliveryFailure"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{3}retry_at\0\u{1}reason\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._retryAt) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 1)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._lastAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._retryAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeliveryFailure, rhs: Warren_V1_DeliveryFailure) -> Bool {
+    if lhs.count != rhs.count {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs._lastAt != rhs._lastAt {return false}
+    if lhs._retryAt != rhs._retryAt {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AlertSilence: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AlertSilence"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}until\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._subject) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._subject {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._until {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AlertSilence, rhs: Warren_V1_AlertSilence) -> Bool {
+    if lhs._subject != rhs._subject {return false}
+    if lhs._until != rhs._until {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetStatusRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetStatusRequest, rhs: Warren_V1_GetStatusRequest) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._healthy) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.conditions) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.omitted) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.silences) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.services) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._healthy {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    if !self.conditions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.conditions, fieldNumber: 2)
+    }
+    if self.omitted != 0 {
+      try visitor.visitSingularUInt32Field(value: self.omitted, fieldNumber: 3)
+    }
+    if !self.silences.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.silences, fieldNumber: 4)
+    }
+    if self.nodes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.nodes, fieldNumber: 5)
+    }
+    if self.services != 0 {
+      try visitor.visitSingularUInt32Field(value: self.services, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetStatusResponse, rhs: Warren_V1_GetStatusResponse) -> Bool {
+    if lhs._healthy != rhs._healthy {return false}
+    if lhs.conditions != rhs.conditions {return false}
+    if lhs.omitted != rhs.omitted {return false}
+    if lhs.silences != rhs.silences {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.services != rhs.services {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddAlertRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddAlertRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}url\0\u{1}format\0\u{1}after\0\u{1}stack\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.url) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.format) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._after) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.url.isEmpty {
+      try visitor.visitSingularStringField(value: self.url, fieldNumber: 2)
+    }
+    if self.format != .unspecified {
+      try visitor.visitSingularEnumField(value: self.format, fieldNumber: 3)
+    }
+    try { if let v = self._after {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 5)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddAlertRequest, rhs: Warren_V1_AddAlertRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.url != rhs.url {return false}
+    if lhs.format != rhs.format {return false}
+    if lhs._after != rhs._after {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddAlertResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddAlertResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alert\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._alert) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._alert {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddAlertResponse, rhs: Warren_V1_AddAlertResponse) -> Bool {
+    if lhs._alert != rhs._alert {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListAlertsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListAlertsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._page {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListAlertsRequest, rhs: Warren_V1_ListAlertsRequest) -> Bool {
+    if lhs._page != rhs._page {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListAlertsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListAlertsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alerts\0\u{3}next_page_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.alerts) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.alerts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.alerts, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListAlertsResponse, rhs: Warren_V1_ListAlertsResponse) -> Bool {
+    if lhs.alerts != rhs.alerts {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TestAlertRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TestAlertRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TestAlertRequest, rhs: Warren_V1_TestAlertRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_TestAlertResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TestAlertResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_TestAlertResponse, rhs: Warren_V1_TestAlertResponse) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteAlertRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteAlertRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteAlertRequest, rhs: Warren_V1_DeleteAlertRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteAlertResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteAlertResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteAlertResponse, rhs: Warren_V1_DeleteAlertResponse) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SilenceAlertsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SilenceAlertsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}duration\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._duration) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
+    }
+    try { if let v = self._duration {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SilenceAlertsRequest, rhs: Warren_V1_SilenceAlertsRequest) -> Bool {
+    if lhs.target != rhs.target {return false}
+    if lhs._duration != rhs._duration {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SilenceAlertsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SilenceAlertsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}silence\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._silence) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._silence {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SilenceAlertsResponse, rhs: Warren_V1_SilenceAlertsResponse) -> Bool {
+    if lhs._silence != rhs._silence {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Finding"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0")
@@ -14985,7 +16828,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15202,6 +17045,19 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .image(v)
         }
       }()
+      case 18: try {
+        var v: Warren_V1_AlertReceiver?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .alertReceiver(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .alertReceiver(v)
+        }
+      }()
       default: break
       }
     }
@@ -15280,6 +17136,10 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .image(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
     }()
+    case .alertReceiver?: try {
+      guard case .alertReceiver(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -15330,108 +17190,181 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0")
+
+  fileprivate class _StorageClass {
+    var _format: UInt32 = 0
+    var _index: UInt64 = 0
+    var _cluster: Warren_V1_Cluster? = nil
+    var _nodes: [Warren_V1_Node] = []
+    var _services: [Warren_V1_Service] = []
+    var _tasks: [Warren_V1_Task] = []
+    var _tokens: [Warren_V1_JoinToken] = []
+    var _secrets: [Warren_V1_Secret] = []
+    var _volumes: [Warren_V1_Volume] = []
+    var _requests: [Warren_V1_RequestRecord] = []
+    var _secretValues: [Warren_V1_SecretValue] = []
+    var _networks: [Warren_V1_Network] = []
+    var _stacks: [Warren_V1_Stack] = []
+    var _stackDeploys: [Warren_V1_StackDeploy] = []
+    var _images: [Warren_V1_ImageRecord] = []
+    var _operations: [Warren_V1_Operation] = []
+    var _alertReceivers: [Warren_V1_AlertReceiver] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _format = source._format
+      _index = source._index
+      _cluster = source._cluster
+      _nodes = source._nodes
+      _services = source._services
+      _tasks = source._tasks
+      _tokens = source._tokens
+      _secrets = source._secrets
+      _volumes = source._volumes
+      _requests = source._requests
+      _secretValues = source._secretValues
+      _networks = source._networks
+      _stacks = source._stacks
+      _stackDeploys = source._stackDeploys
+      _images = source._images
+      _operations = source._operations
+      _alertReceivers = source._alertReceivers
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.format) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._cluster) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.tokens) }()
-      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.requests) }()
-      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.secretValues) }()
-      case 12: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
-      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.stacks) }()
-      case 14: try { try decoder.decodeRepeatedMessageField(value: &self.stackDeploys) }()
-      case 15: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
-      case 17: try { try decoder.decodeRepeatedMessageField(value: &self.images) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._format) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._index) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._cluster) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._services) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._tasks) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._tokens) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._secrets) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._volumes) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._requests) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._secretValues) }()
+        case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
+        case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._stacks) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._stackDeploys) }()
+        case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._operations) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._images) }()
+        case 18: try { try decoder.decodeRepeatedMessageField(value: &_storage._alertReceivers) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.format != 0 {
-      try visitor.visitSingularUInt32Field(value: self.format, fieldNumber: 1)
-    }
-    if self.index != 0 {
-      try visitor.visitSingularUInt64Field(value: self.index, fieldNumber: 2)
-    }
-    try { if let v = self._cluster {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.nodes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 4)
-    }
-    if !self.services.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 5)
-    }
-    if !self.tasks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.tasks, fieldNumber: 6)
-    }
-    if !self.tokens.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.tokens, fieldNumber: 7)
-    }
-    if !self.secrets.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 8)
-    }
-    if !self.volumes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 9)
-    }
-    if !self.requests.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.requests, fieldNumber: 10)
-    }
-    if !self.secretValues.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.secretValues, fieldNumber: 11)
-    }
-    if !self.networks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 12)
-    }
-    if !self.stacks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.stacks, fieldNumber: 13)
-    }
-    if !self.stackDeploys.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.stackDeploys, fieldNumber: 14)
-    }
-    if !self.operations.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 15)
-    }
-    if !self.images.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.images, fieldNumber: 17)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._format != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._format, fieldNumber: 1)
+      }
+      if _storage._index != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._index, fieldNumber: 2)
+      }
+      try { if let v = _storage._cluster {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._nodes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 4)
+      }
+      if !_storage._services.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._services, fieldNumber: 5)
+      }
+      if !_storage._tasks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tasks, fieldNumber: 6)
+      }
+      if !_storage._tokens.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tokens, fieldNumber: 7)
+      }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._secrets, fieldNumber: 8)
+      }
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._volumes, fieldNumber: 9)
+      }
+      if !_storage._requests.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._requests, fieldNumber: 10)
+      }
+      if !_storage._secretValues.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._secretValues, fieldNumber: 11)
+      }
+      if !_storage._networks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 12)
+      }
+      if !_storage._stacks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._stacks, fieldNumber: 13)
+      }
+      if !_storage._stackDeploys.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._stackDeploys, fieldNumber: 14)
+      }
+      if !_storage._operations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._operations, fieldNumber: 15)
+      }
+      if !_storage._images.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._images, fieldNumber: 17)
+      }
+      if !_storage._alertReceivers.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._alertReceivers, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StoreSnapshot, rhs: Warren_V1_StoreSnapshot) -> Bool {
-    if lhs.format != rhs.format {return false}
-    if lhs.index != rhs.index {return false}
-    if lhs._cluster != rhs._cluster {return false}
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs.services != rhs.services {return false}
-    if lhs.tasks != rhs.tasks {return false}
-    if lhs.tokens != rhs.tokens {return false}
-    if lhs.secrets != rhs.secrets {return false}
-    if lhs.volumes != rhs.volumes {return false}
-    if lhs.requests != rhs.requests {return false}
-    if lhs.secretValues != rhs.secretValues {return false}
-    if lhs.networks != rhs.networks {return false}
-    if lhs.stacks != rhs.stacks {return false}
-    if lhs.stackDeploys != rhs.stackDeploys {return false}
-    if lhs.images != rhs.images {return false}
-    if lhs.operations != rhs.operations {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._format != rhs_storage._format {return false}
+        if _storage._index != rhs_storage._index {return false}
+        if _storage._cluster != rhs_storage._cluster {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._services != rhs_storage._services {return false}
+        if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._tokens != rhs_storage._tokens {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._requests != rhs_storage._requests {return false}
+        if _storage._secretValues != rhs_storage._secretValues {return false}
+        if _storage._networks != rhs_storage._networks {return false}
+        if _storage._stacks != rhs_storage._stacks {return false}
+        if _storage._stackDeploys != rhs_storage._stackDeploys {return false}
+        if _storage._images != rhs_storage._images {return false}
+        if _storage._operations != rhs_storage._operations {return false}
+        if _storage._alertReceivers != rhs_storage._alertReceivers {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -58,6 +58,8 @@ extension RandomModel {
     value.requestedRange = optional { $0.range() }
     value.verifiesData = bool()
     value.discardedVolumes = [text(): time()]
+    value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
+    value.contexts = list { ContextRecord(name: $0.text(), serial: $0.text(), expiresAt: $0.time()) }
     value.unknown = unknown()
     return value
   }
@@ -88,6 +90,7 @@ extension RandomModel {
     value.memberID = uint64()
     value.raftAddress = text()
     value.diskPressure = text()
+    value.faults = optional { $0.nodeFaults() }
     value.authority = text()
     value.leaving = bool()
     value.forced = bool()
@@ -255,6 +258,7 @@ extension RandomModel {
     value.strategy = strategy()
     value.promotions = count()
     value.isPausedByFailure = bool()
+    value.isRolledBackByFailure = bool()
     value.isRebalance = bool()
     value.promotedAt = pick([nil, time()])
     value.lastLines = texts()
@@ -310,6 +314,7 @@ extension RandomModel {
     value.retiredAt = pick([nil, time()])
     value.supersededBy = uint64()
     value.runningSince = optional { $0.time() }
+    value.crashes = optional { $0.crashStreak() }
     value.imageDigest = text()
     value.rollbackImage = text()
     value.startsAfter = texts()

@@ -19,6 +19,7 @@ struct WireRoundTripTests {
     WireKind({ $0.network() }, wire: { $0.wire }, model: { ClusterNetwork(wire: $0) }),
     WireKind({ $0.imageRecord() }, wire: { $0.wire }, model: { ImageRecord(wire: $0) }),
     WireKind({ $0.request() }, wire: { $0.wire }, model: { try RequestRecord(wire: $0) }),
+    WireKind({ $0.alertReceiver() }, wire: { $0.wire }, model: { try AlertReceiver(wire: $0) }),
     WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
     WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
     WireKind({ $0.operation() }, wire: { $0.wire }, model: { try ClusterOperation(wire: $0) }),
@@ -161,6 +162,8 @@ struct WireRoundTripTests {
     same([TaskHealth.State.starting, .healthy, .unhealthy], Warren_V1_HealthState.self)
     same(RandomModel.findingKinds, Warren_V1_FindingKind.self)
     same([Finding.Severity.info, .warning], Warren_V1_Severity.self)
+    same(Condition.Severity.allCases, Warren_V1_ConditionSeverity.self)
+    same(AlertReceiver.Format.allCases, Warren_V1_AlertFormat.self)
     same(RandomModel.operationKinds, Warren_V1_OperationKind.self)
     same(RandomModel.operationStates, Warren_V1_OperationState.self)
     same(RandomModel.operationSteps, Warren_V1_OperationStep.self)

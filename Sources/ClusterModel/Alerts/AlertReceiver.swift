@@ -1,0 +1,26 @@
+/// A URL that the leader sends conditions or heartbeats to.
+package struct AlertReceiver: Hashable, Sendable, Identifiable {
+  package enum Format: UInt8, Sendable, CaseIterable { case json = 1, ntfy, slack, discord, heartbeat }
+
+  package var id: Identifier<AlertReceiver>
+  package var meta = Meta()
+  package var name: String
+  package var format = Format.json
+  /// How long a condition must last before it is sent.
+  package var after = Duration.seconds(60)
+  /// Only conditions that affect this stack are sent. Empty means all.
+  package var stack = ""
+  package var sealedURL: [UInt8] = []
+  /// The part of the URL that may be shown.
+  package var redactedURL = ""
+  /// What was sent or is due, so that the next leader neither repeats nor loses it.
+  package var notices: [AlertNotice] = []
+  /// Nil if the last delivery succeeded.
+  package var failure: DeliveryFailure?
+  package var unknown = UnknownFields()
+
+  package init(id: ID, name: String) {
+    self.id = id
+    self.name = name
+  }
+}

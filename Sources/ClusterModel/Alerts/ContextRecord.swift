@@ -1,0 +1,12 @@
+/// An exported context, kept to warn before it expires.
+package struct ContextRecord: Hashable, Sendable {
+  package var name: String
+  package var serial: String
+  package var expiresAt: Timestamp
+
+  package init(name: String, serial: String, expiresAt: Timestamp) {
+    self.name = name
+    self.serial = serial
+    self.expiresAt = expiresAt
+  }
+}

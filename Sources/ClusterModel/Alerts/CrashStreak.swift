@@ -1,0 +1,33 @@
+/// A task's recent crashes, by the managers' clock. `TaskStatus.attempt` cannot tell a loop from one crash a month.
+package struct CrashStreak: Hashable, Sendable {
+  /// A crash after a run of this length starts a new streak.
+  package static let window = Duration.seconds(600)
+
+  package var count = 0
+  package var since: Timestamp
+  package var lastAt: Timestamp
+  /// How long the container ran between the last two crashes.
+  package var lastRun = Duration.zero
+
+  package init(since: Timestamp) {
+    self.since = since
+    lastAt = since
+  }
+}
+
+extension ClusterTask {
+  func crashes(after report: TaskStatus, at now: Timestamp) -> CrashStreak? {
+    guard report.attempt > status.attempt, let exit = report.lastExit else { return crashes }
+    let ran = runningSince.map { max(.zero, now - $0) } ?? .zero
+    // Some programs do their work, exit with 0 and rely on the restart.
+    guard exit.isOwnFault, exit.code != 0 || ran < .seconds(10) else { return nil }
+    var streak = CrashStreak(since: now)
+    if let crashes, ran < CrashStreak.window {
+      streak = crashes
+      streak.lastRun = ran
+    }
+    streak.count += 1
+    streak.lastAt = now
+    return streak
+  }
+}

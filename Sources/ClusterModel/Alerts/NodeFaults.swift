@@ -1,0 +1,12 @@
+/// What only a node itself can see. It has no measurements, so it does not change while the node is healthy.
+package struct NodeFaults: Hashable, Sendable {
+  package static let mostPeers = 32
+
+  /// The file system of its data directory or of its volumes is nearly full.
+  package var isDiskLow = false
+  /// Set only when that is soon.
+  package var certificateExpiresAt: Timestamp?
+  package var unreachablePeers: [NodeID] = []
+
+  package init() {}
+}

@@ -1,0 +1,94 @@
+package import ClusterModel
+package import WarrenProto
+
+extension ConditionSubject {
+  package init(wire: Warren_V1_ConditionSubject) { self.init(wire.kind, wire.name) }
+
+  package var wire: Warren_V1_ConditionSubject {
+    .with {
+      $0.kind = kind
+      $0.name = name
+    }
+  }
+}
+
+extension Condition {
+  package init(wire: Warren_V1_Condition) throws(WarrenError) {
+    self.init(
+      wire.kind, try Severity(wire: wire.severity, default: nil, field: "Condition.severity"),
+      ConditionSubject(wire: wire.subject), since: Timestamp(wire: wire.since), summary: wire.summary,
+      nextStep: wire.nextStep)
+    id = wire.id
+    detail = wire.detail
+    nodes = wire.nodes.map { NodeID($0) }
+    services = wire.services
+    stacks = wire.stacks
+    isSilenced = wire.silenced
+  }
+
+  package var wire: Warren_V1_Condition {
+    .with {
+      $0.id = id
+      $0.kind = kind
+      $0.severity = Warren_V1_ConditionSeverity(severity)
+      $0.subject = subject.wire
+      $0.since = since.wire
+      $0.summary = summary
+      $0.nextStep = nextStep
+      $0.detail = detail
+      $0.nodes = nodes.map(\.rawValue)
+      $0.services = services
+      $0.stacks = stacks
+      $0.silenced = isSilenced
+    }
+  }
+}
+
+extension CrashStreak {
+  init(wire: Warren_V1_CrashStreak) {
+    self.init(since: Timestamp(wire: wire.since))
+    count = Int(wire.count)
+    lastAt = Timestamp(wire: wire.lastAt)
+    lastRun = Duration(wire: wire.lastRun)
+  }
+
+  var wire: Warren_V1_CrashStreak {
+    .with {
+      $0.count = UInt32(clamping: count)
+      $0.since = since.wire
+      $0.lastAt = lastAt.wire
+      $0.lastRun = lastRun.wire
+    }
+  }
+}
+
+extension NodeFaults {
+  init(wire: Warren_V1_NodeFaults) {
+    self.init()
+    isDiskLow = wire.diskLow
+    if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
+    unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
+  }
+
+  var wire: Warren_V1_NodeFaults {
+    .with {
+      $0.diskLow = isDiskLow
+      if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
+      $0.unreachablePeers = unreachablePeers.map(\.rawValue)
+    }
+  }
+}
+
+extension ContextRecord {
+  init(wire: Warren_V1_ContextRecord) {
+    self.init(name: wire.name, serial: wire.serial, expiresAt: Timestamp(wire: wire.expiresAt))
+  }
+
+  var wire: Warren_V1_ContextRecord {
+    .with {
+      $0.name = name
+      $0.serial = serial
+      $0.expiresAt = expiresAt.wire
+    }
+  }
+}

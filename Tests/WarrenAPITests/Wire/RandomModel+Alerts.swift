@@ -1,0 +1,58 @@
+import ClusterModel
+
+extension RandomModel {
+  mutating func alertReceiver() -> AlertReceiver {
+    var value = AlertReceiver(id: .init(text()), name: text())
+    value.meta = meta()
+    value.format = pick(AlertReceiver.Format.allCases)
+    value.after = duration()
+    value.stack = text()
+    value.sealedURL = bytes()
+    value.redactedURL = text()
+    value.notices = list { $0.notice() }
+    value.failure = optional { $0.deliveryFailure() }
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func crashStreak() -> CrashStreak {
+    var value = CrashStreak(since: time())
+    value.count = count()
+    value.lastAt = time()
+    value.lastRun = duration()
+    return value
+  }
+
+  mutating func nodeFaults() -> NodeFaults {
+    var value = NodeFaults()
+    value.isDiskLow = bool()
+    value.certificateExpiresAt = optional { $0.time() }
+    value.unreachablePeers = texts().map { NodeID($0) }
+    return value
+  }
+
+  private mutating func notice() -> AlertNotice {
+    var condition = Condition(
+      text(), pick(Condition.Severity.allCases), .init(text(), text()), incident: text(), since: time(),
+      summary: text(), nextStep: text())
+    condition.detail = text()
+    condition.nodes = texts().map { NodeID($0) }
+    condition.services = texts()
+    condition.stacks = texts()
+    condition.isSilenced = bool()
+    var value = AlertNotice(condition)
+    value.endedAt = optional { $0.time() }
+    value.isDelivered = bool()
+    value.flapHold = duration()
+    return value
+  }
+
+  private mutating func deliveryFailure() -> DeliveryFailure {
+    var value = DeliveryFailure(since: time())
+    value.count = count()
+    value.lastAt = time()
+    value.retryAt = time()
+    value.reason = text()
+    return value
+  }
+}
