@@ -39,6 +39,11 @@ package struct ClusterRange: Hashable, Sendable, CustomStringConvertible {
     lane(number)[Int(block.network.rawValue &- subnet.network.rawValue) / 256]
   }
 
+  /// The parts that these nodes have been given: their blocks, and the lanes of the relays among them.
+  package func subnets(of peers: some Sequence<MeshPeer>) -> Set<IPv4Subnet> {
+    Set(peers.flatMap { peer in peer.blocks + (peer.relayLane.map { [lane($0)] } ?? []) })
+  }
+
   private func sixteenth(_ index: Int) -> IPv4Subnet {
     IPv4Subnet(address: subnet[index * subnet.count / 16], prefixLength: subnet.prefixLength + 4)
   }

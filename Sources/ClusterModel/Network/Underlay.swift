@@ -3,6 +3,7 @@ package struct Underlay: Hashable, Sendable {
   package static let defaultPort: UInt16 = 51820
   package static let maximumAddresses = 16
   package static let maximumRoutes = 64
+  package static let maximumRemoteHosts = 32
 
   /// WireGuard's: 32 bytes.
   package var publicKey: [UInt8]
@@ -11,6 +12,8 @@ package struct Underlay: Hashable, Sendable {
   package var addresses: [String] = []
   /// The cluster's range avoids them.
   package var routes: [IPv4Subnet] = []
+  /// DNS servers and connected peers behind the default gateway. The cluster does not hand out their addresses.
+  package var remoteHosts: [IPv4Address] = []
   /// Set when a firewall admits containers on the bridge but would drop those of the cluster network.
   package var firewallProblem = ""
   package var unknown = UnknownFields()

@@ -71,7 +71,7 @@ extension Underlay {
   func validate(of node: NodeID) throws(WarrenError) {
     let isBounded = addresses.count <= Self.maximumAddresses && routes.count <= Self.maximumRoutes
     guard publicKey.count == 32, port != 0, isBounded, addresses.allSatisfy(IPAddressText.isValid),
-      firewallProblem.utf8.count + unknown.bytes.count <= 1024
+      remoteHosts.count <= Self.maximumRemoteHosts, firewallProblem.utf8.count + unknown.bytes.count <= 1024
     else { throw .invalid("the network settings of node \(node) are not valid", "its worker may be damaged", "restart it") }
   }
 }

@@ -38,6 +38,7 @@ extension Underlay {
     self.init(publicKey: Array(wire.publicKey), port: UInt16(clamping: wire.port))
     (addresses, firewallProblem) = (wire.addresses, wire.firewallProblem)
     routes = wire.routes.compactMap { try? IPv4Subnet($0) }
+    remoteHosts = wire.remoteHosts.compactMap { IPv4Address($0) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -45,6 +46,7 @@ extension Underlay {
     .with {
       ($0.publicKey, $0.port, $0.addresses) = (Data(publicKey), UInt32(port), addresses)
       ($0.routes, $0.firewallProblem) = (routes.map(\.description), firewallProblem)
+      $0.remoteHosts = remoteHosts.map(\.description)
       $0.restore(unknown)
     }
   }

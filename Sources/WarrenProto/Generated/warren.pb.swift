@@ -2162,6 +2162,9 @@ package nonisolated struct Warren_V1_Underlay: Sendable {
   /// Set when a firewall admits containers on the bridge but would drop those of the cluster network.
   package var firewallProblem: String = String()
 
+  /// DNS servers and connected peers behind the default gateway. The cluster does not hand out their addresses.
+  package var remoteHosts: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -11050,7 +11053,7 @@ nonisolated extension Warren_V1_PortProbe: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Underlay"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}public_key\0\u{1}port\0\u{1}addresses\0\u{1}routes\0\u{3}firewall_problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}public_key\0\u{1}port\0\u{1}addresses\0\u{1}routes\0\u{3}firewall_problem\0\u{3}remote_hosts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11063,6 +11066,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.addresses) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.routes) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.firewallProblem) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.remoteHosts) }()
       default: break
       }
     }
@@ -11084,6 +11088,9 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.firewallProblem.isEmpty {
       try visitor.visitSingularStringField(value: self.firewallProblem, fieldNumber: 5)
     }
+    if !self.remoteHosts.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.remoteHosts, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11093,6 +11100,7 @@ nonisolated extension Warren_V1_Underlay: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.addresses != rhs.addresses {return false}
     if lhs.routes != rhs.routes {return false}
     if lhs.firewallProblem != rhs.firewallProblem {return false}
+    if lhs.remoteHosts != rhs.remoteHosts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

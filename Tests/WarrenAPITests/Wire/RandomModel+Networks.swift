@@ -30,6 +30,7 @@ extension RandomModel {
     var value = Underlay(publicKey: bytes(), port: port())
     value.addresses = texts()
     value.routes = list { $0.subnet() }
+    value.remoteHosts = list { $0.subnet().network }
     value.firewallProblem = text()
     value.unknown = unknown()
     return value
