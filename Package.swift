@@ -139,7 +139,7 @@ let package = Package(
     library(
       "ClusterTLS",
       [
-        "ClusterModel", "ClusterSecurity", "Listeners",
+        "ClusterModel", "ClusterSecurity", "GRPCSupport", "Listeners",
         .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .nioTLS,
         .x509,
       ]),
