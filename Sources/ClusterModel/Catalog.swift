@@ -3,6 +3,9 @@ package struct Catalog: Sendable {
   package private(set) var records: [String: CatalogRecord] = [:]
   /// Differs whenever the records do.
   package var version: UInt64 = 0
+  // A proxy inspects every container after each event, so one inspection must not read all records.
+  private var networksByID: [String: ClusterNetwork] = [:]
+  private var tasksByHostname: [String: Set<TaskID>] = [:]
 
   package init(_ records: [CatalogRecord] = []) { _ = apply(Changes(updated: records), isComplete: true) }
 
@@ -10,19 +13,32 @@ package struct Catalog: Sendable {
   package mutating func apply(_ changes: Changes<CatalogRecord>, isComplete: Bool) -> Set<String> {
     let updated = Dictionary(changes.updated.map { ($0.id, $0) }) { $1 }
     let changed = Set(isComplete ? Array(records.keys) : changes.removed).union(updated.keys).filter { records[$0] != updated[$0] }
-    for id in changed { records[id] = updated[id] }
+    for id in changed { set(id, to: updated[id]) }
     if !changed.isEmpty { version += 1 }
     return changed
   }
 
   package var nodes: [ClusterNode] { sorted { if case .node(let node) = $0 { node } else { nil } } }
-  package var networks: [ClusterNetwork] { [.default] + sorted { if case .network(let network) = $0 { network } else { nil } } }
+  package var networks: [ClusterNetwork] { [.default] + networksByID.values.sorted { $0.id < $1.id } }
   package var services: [ClusterService] { sorted { if case .service(let service) = $0 { service } else { nil } } }
   package var tasks: [ClusterTask] { sorted { if case .task(let task) = $0 { task } else { nil } } }
 
   package func node(_ id: NodeID) -> ClusterNode? { if case .node(let node)? = records["node/\(id)"] { node } else { nil } }
   package func service(_ id: ServiceID) -> ClusterService? { if case .service(let service)? = records["service/\(id)"] { service } else { nil } }
   package func task(_ id: TaskID) -> ClusterTask? { if case .task(let task)? = records["task/\(id)"] { task } else { nil } }
+  package func tasks(withHostname name: String) -> [ClusterTask] { tasksByHostname[name]?.compactMap(task) ?? [] }
+
+  private mutating func set(_ id: String, to record: CatalogRecord?) {
+    if case .task(let old)? = records[id], let name = old.nodeID.map(old.hostname) {
+      tasksByHostname[name]?.remove(old.id)
+      if tasksByHostname[name]?.isEmpty == true { tasksByHostname[name] = nil }
+    }
+    records[id] = record
+    if case .network(let network)? = record { networksByID[id] = network } else { networksByID[id] = nil }
+    if case .task(let new)? = record, let name = new.nodeID.map(new.hostname) {
+      tasksByHostname[name, default: []].insert(new.id)
+    }
+  }
 
   private func sorted<Object: Identifiable>(_ object: (CatalogRecord) -> Object?) -> [Object] where Object.ID: Comparable {
     records.values.compactMap(object).sorted { $0.id < $1.id }
@@ -77,6 +93,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
       id: task.id, serviceID: task.serviceID, serviceName: task.serviceName, slot: task.slot, revision: task.revision, spec: Self.copy(task.spec))
     (copy.meta.createdAt, copy.nodeID, copy.desiredState) = (task.meta.createdAt, task.nodeID, task.desiredState)
     copy.address = IPv4Address(task.status.address) ?? task.address
+    copy.spec.container.hostname = task.nodeID.map(task.hostname) ?? ""
     var state = task.status.state
     if state == .running { state = task.desiredState != .running ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
