@@ -8847,6 +8847,7 @@ package nonisolated struct Warren_V1_ShareImageRequest: Sendable {
   package init() {}
 }
 
+/// The first has no source if the leader is still asking the nodes of the record.
 package nonisolated struct Warren_V1_ShareImageResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
