@@ -77,11 +77,12 @@ extension ManagerAPI {
       let size = try await source.listVolumes(volume.dataID, withSizes: true).first?.sizeBytes ?? 0
       try await response.write(.with { $0.totalBytes = size })
       let sent = NIOLockedValueBox<Int64>(0)
-      try await source.exportVolume(volume.dataID, exclusive: request.stop) { chunk in
+      let consistency = try await source.exportVolume(volume.dataID, exclusive: request.stop) { chunk in
         try await response.write(.with { $0.chunk = Data(chunk) })
         sent.withLockedValue { $0 += Int64(chunk.count) }
         try await report(CopyProgress("exporting", done: sent.withLockedValue { $0 }, of: size))
       }
+      if !request.stop { try await response.write(.with { $0.consistency = consistency.wire }) }
     }
     let volume = try await currentView().findVolume(request.id)
     _ = try source(of: volume)

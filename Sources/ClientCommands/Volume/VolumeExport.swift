@@ -11,11 +11,12 @@ struct VolumeExport: AsyncParsableCommand {
     commandName: "export", abstract: "Write a volume's data to a tar archive on this machine.",
     discussion: example(
       "warren volume export pgdata pgdata.tar --stop", "warren volume export uploads - | zstd >uploads.tar.zst",
-      note: "With --stop the users start again when it ends, also if it is cut off or not read for a minute."))
+      note: "Writers are frozen for up to 5s, so that the archive is of one moment; a warning says when it is not. "
+        + "With --stop the users start again when it ends, also if it is cut off or not read for a minute."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
   @Argument(help: "The file, which must not be there yet, or - for standard output.", completion: .file()) var file: String
-  @Flag(help: "Stop its users meanwhile, so that the archive is of one moment.") var stop = false
+  @Flag(help: "Stop its users meanwhile, which needs no room for a copy on the node.") var stop = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
@@ -27,11 +28,12 @@ struct VolumeExport: AsyncParsableCommand {
     defer { target?.discard() }
     let volume = try await options.withClient { client in
       let volume = try await client.volume(name, options.callOptions)
-      if !stop, !volume.services.isEmpty {
-        Terminal.note("warning: \(volume.services.joined(separator: ", ")) may write to it meanwhile; for a database, use --stop")
-      }
-      try await receive(volume, client) { chunk in
+      let consistency = try await receive(volume, client) { chunk in
         if let target { try target.write(chunk) } else { try Terminal.show(bytes: chunk) }
+      }
+      if !stop, !volume.services.isEmpty, case .live(let reason) = consistency {
+        let users = volume.services.joined(separator: ", ")
+        Terminal.note("warning: \(users) may have written to it meanwhile (\(reason)); for a database, use --stop")
       }
       return volume
     }
@@ -46,7 +48,7 @@ struct VolumeExport: AsyncParsableCommand {
 
   private func receive(
     _ volume: Warren_V1_Volume, _ client: WarrenClient, _ take: @escaping @Sendable ([UInt8]) throws -> Void
-  ) async throws {
+  ) async throws -> ExportConsistency {
     let bar = TransferBar(volume.name)
     defer { bar.finish() }
     let request = Warren_V1_ExportVolumeRequest.with {
@@ -58,10 +60,12 @@ struct VolumeExport: AsyncParsableCommand {
     let renewal = stop ? Task { try await renewLease(request.leaseID, whileGrowing: taken) } : nil
     defer { renewal?.cancel() }
     do {
-      try await client.stream { stub in
+      return try await client.stream { stub in
         try await stub.exportVolume(request, options: options.streamOptions) { response in
           var total: Int64 = 0
+          var consistency = ExportConsistency.live(reason: "the manager runs an older version")
           for try await message in response.messages {
+            if message.hasConsistency { consistency = ExportConsistency(wire: message.consistency) }
             total = max(total, message.totalBytes)
             // In small pieces, so that a slow reader's progress shows.
             for start in stride(from: 0, to: message.chunk.count, by: 64 << 10) {
@@ -71,6 +75,7 @@ struct VolumeExport: AsyncParsableCommand {
             }
             bar.show("exporting", taken.bytes.load(ordering: .relaxed), of: total)
           }
+          return consistency
         }
       }
     } catch let error as WarrenError where error.code == .unavailable && taken.bytes.load(ordering: .relaxed) > 0 {

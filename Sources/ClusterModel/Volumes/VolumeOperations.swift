@@ -3,8 +3,10 @@ package protocol VolumeOperations: Sendable {
   /// - Parameter data: only this one; nil for all.
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy]
   /// Writes a tar archive.
-  /// - Parameter exclusive: waits until no container uses it, and fails if it changes all the same.
-  func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws
+  /// - Parameter exclusive: waits until no container uses it, and fails if it changes all the same. Otherwise the node
+  ///   reads a point-in-time copy if it can make one.
+  @discardableResult
+  func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency
   /// Makes a new directory from a tar archive. It is whole and on the disk when this returns, or it is not there.
   /// - Returns: remarks about the archive, for people.
   func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String]

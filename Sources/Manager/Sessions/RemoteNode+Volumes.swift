@@ -14,11 +14,14 @@ extension RemoteNode {
     return copies
   }
 
-  func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
+  func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency {
     let outputs = try await workers.begin(.exportVolume(.with { ($0.dataID, $0.exclusive) = (data, exclusive) }), on: node)
+    var consistency: ExportConsistency = exclusive ? .consistent : .live(reason: "its node runs an older version")
     while let output = try await outputs.next() {
       if case .archive(let piece) = output { try await write(Array(piece)) }
+      if case .exported(let reported) = output { consistency = ExportConsistency(wire: reported) }
     }
+    return consistency
   }
 
   func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {

@@ -1279,6 +1279,15 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .archive(newValue)}
   }
 
+  /// after the archive of a volume
+  package var exported: Warren_V1_ExportConsistency {
+    get {
+      if case .exported(let v)? = output {return v}
+      return Warren_V1_ExportConsistency()
+    }
+    set {output = .exported(newValue)}
+  }
+
   package var checksum: String {
     get {
       if case .checksum(let v)? = output {return v}
@@ -1365,6 +1374,8 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case note(String)
     /// a piece of it
     case archive(Data)
+    /// after the archive of a volume
+    case exported(Warren_V1_ExportConsistency)
     case checksum(String)
     case synced(Warren_V1_FileSyncReport)
     /// absent if there is none
@@ -3347,7 +3358,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{2}\u{e}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3533,6 +3544,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .note(v)
         }
       }()
+      case 17: try {
+        var v: Warren_V1_ExportConsistency?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .exported(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .exported(v)
+        }
+      }()
       case 30: try {
         var v: Warren_V1_FileSyncReport?
         var hadOneofValue = false
@@ -3659,6 +3683,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .note?: try {
       guard case .note(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 16)
+    }()
+    case .exported?: try {
+      guard case .exported(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
     }()
     case .synced?: try {
       guard case .synced(let v)? = self.output else { preconditionFailure() }

@@ -11,8 +11,10 @@ package protocol DataCopying: Sendable {
 
   /// Runs a command in a task that mounts the data, with no time limit. `body` gets the file with its standard output,
   /// and is called only if it exits with 0.
+  /// - Parameter service: the name of that task's service; nil for any.
   func withDump<Value: Sendable>(
-    of data: CopiedData, command: [String], _ body: @Sendable (_ file: String) async throws -> Value
+    of data: CopiedData, command: [String], service: String?,
+    _ body: @Sendable (_ file: String) async throws -> Value
   ) async throws -> Value
 
   /// Passes the path of the data itself, which may change while it is read.

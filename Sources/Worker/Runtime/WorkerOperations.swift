@@ -106,9 +106,12 @@ package struct WorkerOperations: NodeOperations {
     await volumes.directories.list(data, withSizes: withSizes)
   }
 
-  package func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
+  package func exportVolume(
+    _ data: String, exclusive: Bool, to write: ArchiveWriter
+  ) async throws -> ExportConsistency {
     if exclusive { try await agent.awaitRelease(of: data, exceptByStoppedTasks: true) }
     try await volumes.directories.export(data, mayChange: !exclusive, to: write)
+    return exclusive ? .consistent : .live(reason: "its users were not stopped")
   }
 
   package func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {

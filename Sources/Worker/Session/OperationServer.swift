@@ -115,9 +115,10 @@ struct OperationServer: Sendable {
       }
     case .exportVolume(let volume):
       try await started(writer)
-      try await operations.exportVolume(volume.dataID, exclusive: volume.exclusive) { piece in
+      let consistency = try await operations.exportVolume(volume.dataID, exclusive: volume.exclusive) { piece in
         try await writer.write(.with { $0.archive = Data(piece) })
       }
+      try await writer.write(.with { $0.exported = consistency.wire })
     case .importVolume(let volume):
       try await started(writer)
       let archive = Self.archive(try await Self.first(inputs))

@@ -7,7 +7,9 @@ extension WithoutVolumes {
   private var refusal: WarrenError { WarrenError(.unimplemented, "this fake node has no volumes") }
 
   package func listVolumes(_ data: String?, withSizes: Bool) -> [VolumeCopy] { [] }
-  package func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) throws { throw refusal }
+  package func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) throws -> ExportConsistency {
+    throw refusal
+  }
   package func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) throws -> [String] {
     throw refusal
   }

@@ -65,9 +65,10 @@ final class FakeDisks: Sendable {
       }
     }
 
-    func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws {
+    func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency {
       try await begin("export")
       try await write(Array(try content(data).utf8))
+      return .consistent
     }
 
     func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {
