@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <net/if.h>
 #include <poll.h>
 #include <pthread.h>
@@ -21,6 +22,7 @@
 #include <sys/syscall.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -230,6 +232,15 @@ long clinux_receive_descriptors(int socket, void *bytes, size_t size, int descri
 int clinux_drop_privileges(uint32_t id) {
   bool dropped = setgroups(0, NULL) == 0 && setgid(id) == 0 && setuid(id) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
   return dropped ? 0 : errno;
+}
+
+bool clinux_has_exact_ctime(int descriptor) {
+  const uint32_t zfs = 0x2fc12fc1;
+  struct statfs status;
+  if (fstatfs(descriptor, &status) != 0) return false;
+  uint32_t type = (uint32_t)status.f_type;
+  return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC ||
+         type == OVERLAYFS_SUPER_MAGIC || type == zfs;
 }
 
 int clinux_open_entry(int directory, const char *name) {

@@ -34,6 +34,9 @@ int64_t clinux_birth(const char *path);
 /// Waits until all of the file system that a folder is on has been written to its disk (syncfs(2)). 0, or errno.
 int clinux_sync_file_system(const char *folder);
 
+/// Whether a file is on ext4, XFS, btrfs, F2FS, ZFS or overlayfs, where a write to a clean page moves its ctime at once.
+bool clinux_has_exact_ctime(int descriptor);
+
 /// An O_PATH descriptor for an entry of a directory. For a symbolic link it refers to the link. -1 sets errno.
 int clinux_open_entry(int directory, const char *name);
 
