@@ -1,6 +1,7 @@
 package import ClusterModel
 package import GRPCCore
 package import GRPCNIOTransportHTTP2Posix
+import GRPCSupport
 import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
@@ -45,6 +46,7 @@ package final class ManagerReach: Sendable {
         config.connection.keepalive = .init(time: .seconds(10), timeout: .seconds(5), allowWithoutCalls: false)
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
+        config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures] channel in
           channel.eventLoop.makeCompletedFuture {
             let handler = PortFallback.Handler(fallback, failures: failures)

@@ -7,17 +7,12 @@ import WarrenProto
 /// The dashboard's backend: the same calls that the commands make.
 package struct DashboardCluster: DashboardBackend {
   let client: WarrenClient
-  /// For a page that is opened while the cluster has no quorum, and for event streams: on one connection, their backlog stalls other calls.
-  let staleClient: WarrenClient
   let call: CallOptions
   /// Each log stream has a connection of its own.
   let connect: LogSubscription.Connect
 
-  package init(
-    client: WarrenClient, staleClient: WarrenClient, call: CallOptions, connect: @escaping LogSubscription.Connect
-  ) {
+  package init(client: WarrenClient, call: CallOptions, connect: @escaping LogSubscription.Connect) {
     self.client = client
-    self.staleClient = staleClient
     self.call = call
     self.connect = connect
   }
@@ -28,7 +23,7 @@ package struct DashboardCluster: DashboardBackend {
     case .cluster: await feeds.overview()
     case .peers: await feeds.peers()
     case .volumes: await feeds.volumes()
-    case .events: await feeds.events()
+    case .events: await StaleReads.allowed { await feeds.events() }
     case .service(let name): await feeds.service(name)
     case .logs(let service): await feeds.logs { [service] }
     case .stackLogs(let stack): await feeds.logs { try await client.services(ofStack: stack, call).map(\.spec.name) }

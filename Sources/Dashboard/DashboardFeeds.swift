@@ -64,7 +64,7 @@ struct DashboardFeeds: Sendable {
   /// Ends with the stream. The browser then connects again, and starts afresh.
   func events() async {
     do {
-      try await cluster.staleClient.stream { stub in
+      try await cluster.client.stream { stub in
         try await stub.streamEvents(.with { $0.follow = true }) { response in
           for try await event in response.messages { await send("event", try event.json()) }
         }
@@ -100,7 +100,11 @@ struct DashboardFeeds: Sendable {
     let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     await withDiscardingTaskGroup { group in
       group.addTask { repeat { wake.yield() } while (try? await Task.sleep(for: interval)) != nil }
-      if let kinds { group.addTask { for await _ in cluster.staleClient.changes(kinds: kinds) { wake.yield() } } }
+      if let kinds {
+        group.addTask {
+          await StaleReads.allowed { for await _ in cluster.client.changes(kinds: kinds) { wake.yield() } }
+        }
+      }
       var (sent, hasSent) = ("", false)
       for await _ in wakeUps {
         let start = ContinuousClock.now
@@ -109,7 +113,10 @@ struct DashboardFeeds: Sendable {
           if json != sent { await send(name, json) }
           (sent, hasSent) = (json, true)
         } catch {
-          if !hasSent, let json = try? await read(cluster.staleClient) { await send(name, json) }
+          // For a page that is opened while the cluster has no quorum.
+          if !hasSent, let json = try? await StaleReads.allowed({ try await read(cluster.client) }) {
+            await send(name, json)
+          }
           await fail(name, error)
           (sent, hasSent) = ("", true)
           wake.yield()

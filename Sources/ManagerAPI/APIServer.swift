@@ -162,6 +162,7 @@ package struct APIServer: Service {
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = 1024
         config.connection.flushCoalescing = nil
+        config.channelDebuggingCallbacks.onAcceptHTTP2Stream = UnwritableFlush.install
         config.channelDebuggingCallbacks.onBindTCPListener = { channel in
           channel.eventLoop.makeCompletedFuture { firstPort?.serve(through: channel) }
         }

@@ -22,24 +22,22 @@ struct DashboardCommand: AsyncParsableCommand {
   func run() async throws {
     var options = options
     options.timeout = options.timeout ?? .seconds(10)
-    var staleOptions = options
-    staleOptions.stale = true
     try await options.withClient { [options] client in
-      try await staleOptions.withClient { staleClient in
-        // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
-        _ = try await staleClient.allNodes(options.callOptions)
-        let cluster = DashboardCluster(client: client, staleClient: staleClient, call: options.callOptions) {
-          try await options.withClient($0)
-        }
-        let routes = DashboardRoutes(backend: cluster, isReadOnly: readOnly)
-        let listener = try TCPListener(host: "127.0.0.1", port: Int(port ?? 0), for: .dashboard)
-        Terminal.line("http://127.0.0.1:\(listener.port)/\(routes.token)/")
-        Terminal.note("Open this URL in a browser. Ctrl-C stops the dashboard.")
-        Terminal.note("From another machine, first run: ssh -N -L \(listener.port):127.0.0.1:\(listener.port) USER@THIS-HOST")
-        let logger = Logger(label: "dashboard") { _ in SwiftLogNoOpLogHandler() }
-        try await HTTPServer(connectionLimit: 128, timeout: .seconds(30), logger: logger) { await routes.respond(to: $0.head) }
-          .run(on: listener.descriptor)
+      // Fails now if the cluster cannot be reached. A lost quorum is for the page to show.
+      _ = try await StaleReads.allowed { try await client.allNodes(options.callOptions) }
+      let cluster = DashboardCluster(client: client, call: options.callOptions) {
+        try await options.withClient($0)
       }
+      let routes = DashboardRoutes(backend: cluster, isReadOnly: readOnly)
+      let listener = try TCPListener(host: "127.0.0.1", port: Int(port ?? 0), for: .dashboard)
+      Terminal.line("http://127.0.0.1:\(listener.port)/\(routes.token)/")
+      Terminal.note("Open this URL in a browser. Ctrl-C stops the dashboard.")
+      Terminal.note(
+        "From another machine, first run: ssh -N -L \(listener.port):127.0.0.1:\(listener.port) USER@THIS-HOST")
+      let logger = Logger(label: "dashboard") { _ in SwiftLogNoOpLogHandler() }
+      try await HTTPServer(connectionLimit: 128, timeout: .seconds(30), logger: logger) {
+        await routes.respond(to: $0.head)
+      }.run(on: listener.descriptor)
     }
   }
 }

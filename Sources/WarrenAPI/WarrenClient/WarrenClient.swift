@@ -36,6 +36,7 @@ package struct WarrenClient: Sendable {
         config.connection.maxIdleTime = nil
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
+        config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
       },
       serviceConfig: .warren, eventLoopGroup: executor.loop)
     let client = client(by: transport, mayBeStale: mayBeStale)
@@ -61,7 +62,7 @@ package struct WarrenClient: Sendable {
   }
 
   private static func client(by transport: HTTP2ClientTransport.Posix, mayBeStale: Bool) -> GRPCClient<HTTP2ClientTransport.Posix> {
-    GRPCClient(transport: transport, interceptors: [RequestLimit()] + (mayBeStale ? [StaleReads()] : []))
+    GRPCClient(transport: transport, interceptors: [RequestLimit(), StaleReads(isAlwaysAllowed: mayBeStale)])
   }
 
   /// Makes a unary call, again and again within `patience` while no manager answers.
