@@ -28,7 +28,7 @@ struct SimulatedWorker: Sendable {
     let tls = ManagerTLS(CurrentCredentials(member.credentials), now: Self.now)
     let session = NetworkSession(
       seeds: [manager], journal: try Journal(path: "\(directory)/\(id).db"), logger: Logger(label: "worker") { _ in SwiftLogNoOpLogHandler() }
-    ) { try ManagerReach(HostPort(manager: $0)).transport(tls) }
+    ) { ManagerConnection(try ManagerReach(HostPort(manager: $0)).transport(tls)) }
     let assignments = try await session.open(node)
     ready()
     for try await assignment in assignments {

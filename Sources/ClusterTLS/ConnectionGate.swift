@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterSecurity
+package import GRPCSupport
 package import Logging
 import NIOConcurrencyHelpers
 package import NIOCore
@@ -80,6 +81,12 @@ package final class ConnectionGate: Sendable {
       }
     }
     try channel.pipeline.syncOperations.addHandlers([tls, HandshakeWatch(connection, gate: self)], position: .first)
+    try connection.traffic.observe(channel)
+  }
+
+  /// Of the connection with these addresses, as gRPC names them.
+  package func traffic(remote: String, local: String) -> ConnectionTraffic? {
+    state.withLockedValue { $0.byAddresses[PeerConnection.key(remote, local)]?.traffic }
   }
 
   /// Who is at the other end, validated against the roots of this moment. Nil for nobody that is known.

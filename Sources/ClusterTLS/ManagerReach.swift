@@ -1,14 +1,20 @@
 package import ClusterModel
 package import GRPCCore
 package import GRPCNIOTransportHTTP2Posix
-import GRPCSupport
+package import GRPCSupport
 import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
 
 /// The managers that somebody may talk to, any of them, and what became of each attempt.
 package final class ManagerReach: Sendable {
+  /// HTTP/2's flow control window, in both directions. The buffers of a stream whose reader is slow take several times
+  /// as much.
+  package static let windowSize = 1 << 20
+
   package let addresses: [HostPort]
+  /// Of all its connections.
+  package let traffic = ConnectionTraffic()
   private let failures = DialFailures()
   private let fallback: PortFallback
   private let found = NIOLockedValueBox<[HostPort: Result<[NIOCore.SocketAddress], WarrenError>]>([:])
@@ -38,22 +44,24 @@ package final class ManagerReach: Sendable {
       target: ReachTarget(reach: self), transportSecurity: .customSecure,
       config: .defaults { config in
         config.http2.authority = "manager.warren"
-        // The buffers of a stream whose reader is slow take several times the window, which is 8 MiB by default.
-        config.http2.targetWindowSize = 1 << 20
+        config.http2.targetWindowSize = Self.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
-        // A manager that was cut off says nothing: a stream to it would wait for ever.
-        config.connection.keepalive = .init(time: .seconds(10), timeout: .seconds(5), allowWithoutCalls: false)
+        // `StallWatch` decides when a silent manager is gone.
+        config.connection.keepalive = .init(
+          time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true)
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
         config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
-        config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures] channel in
+        config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures, traffic] channel in
           channel.eventLoop.makeCompletedFuture {
             let handler = PortFallback.Handler(fallback, failures: failures)
             try channel.pipeline.syncOperations.addHandler(handler, position: .first)
+            try tls.secure(channel, failures: failures)
+            try channel.pipeline.syncOperations.addHandler(StallWatch(), position: .first)
+            try traffic.observe(channel)
           }
         }
-        tls.secure(&config, failures: failures)
       },
       resolverRegistry: registry, serviceConfig: serviceConfig)
   }

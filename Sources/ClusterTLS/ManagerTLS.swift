@@ -1,6 +1,5 @@
 package import ClusterModel
 package import ClusterSecurity
-package import GRPCNIOTransportHTTP2Posix
 import NIOConcurrencyHelpers
 package import NIOCore
 import NIOSSL
@@ -37,17 +36,8 @@ package struct ManagerTLS: Sendable {
     self.now = now
   }
 
-  /// For a transport with the security `.customSecure`.
-  /// - Parameter failures: is told why connections fail.
-  package func secure(_ config: inout HTTP2ClientTransport.Posix.Config, failures: DialFailures? = nil) {
-    let next = config.channelDebuggingCallbacks.onCreateTCPConnection
-    config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
-      let made = next?(channel) ?? channel.eventLoop.makeSucceededVoidFuture()
-      return made.flatMapThrowing { try secure(channel, failures: failures) }
-    }
-  }
-
   /// Puts TLS in front of what the connection's pipeline has already; on its event loop, before it connects.
+  /// - Parameter failures: is told why connections fail.
   package func secure(_ channel: any Channel, failures: DialFailures? = nil) throws {
     let refusal = NIOLockedValueBox<WarrenError?>(nil)
     let tls = try NIOSSLClientHandler(context: context(), serverHostname: NodeIdentity.serverName(of: .manager)) { presented, promise in

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterSecurity
+import GRPCSupport
 import NIOConcurrencyHelpers
 import NIOCore
 import X509
@@ -22,6 +23,7 @@ final class PeerConnection: Sendable {
   }
 
   let channel: any Channel
+  let traffic = ConnectionTraffic()
   private let box = NIOLockedValueBox(Judgement())
 
   init(_ channel: any Channel) { self.channel = channel }

@@ -161,6 +161,8 @@ package struct APIServer: Service {
         // The stream of a larger one is closed without a status: our clients do not send any.
         config.rpc.maxRequestPayloadSize = RequestLimit.mostBytes
         config.http2.maxConcurrentStreams = 1024
+        // Only authenticated peers can fill it: `ConnectionGate` limits the bytes that others may send.
+        config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptHTTP2Stream = UnwritableFlush.install
         config.channelDebuggingCallbacks.onBindTCPListener = { channel in

@@ -42,6 +42,44 @@ struct LinkPulseTests {
     #expect(passed == .milliseconds(1500) && more == 0)
   }
 
+  private static func opened() -> LinkPulse {
+    var pulse = LinkPulse()
+    pulse.heard()
+    pulse.opened(workerInterval: .seconds(2), managerInterval: .milliseconds(500))
+    return pulse
+  }
+
+  /// - Parameter bytes: the connection's total at each tick.
+  private static func lifetime(_ pulse: LinkPulse, hasOperations: Bool = false, bytes: (Int) -> Int?) -> Duration? {
+    var pulse = pulse
+    for tick in 1...1000 {
+      if case .lost = pulse.tick(receivedBytes: bytes(tick), hasOperations: hasOperations) {
+        return pulse.interval * tick
+      }
+    }
+    return nil
+  }
+
+  @Test func dataIsASignOfLifeAndPingsAreNot() {
+    #expect(Self.lifetime(Self.opened()) { $0 * 1400 } == nil)
+    #expect(Self.lifetime(Self.opened()) { $0 * 39 } == .milliseconds(1500))
+  }
+
+  @Test func workUnderWayOutlastsAPause() {
+    #expect(Self.lifetime(Self.opened(), hasOperations: true) { _ in 0 } == .seconds(5))
+    #expect(Self.lifetime(Self.opened()) { min($0, 3) * 1400 } == .seconds(6), "a message that stalls after 1 s")
+  }
+
+  @Test func theOnlyManagerIsWaitedForOnceItIsConnected() {
+    var open = Self.opened()
+    open.hasAlternative = false
+    #expect(Self.lifetime(open) { _ in 0 } == .seconds(6))
+    var dialing = LinkPulse()
+    dialing.hasAlternative = false
+    #expect(Self.lifetime(dialing) { _ in 0 } == .seconds(6))
+    #expect(Self.lifetime(dialing) { _ in nil } == .seconds(2))
+  }
+
   @Test func anIntervalWithoutSenseIsNotFollowed() {
     for interval in [Duration.zero, .seconds(-1), .seconds(1_000_000)] {
       var pulse = LinkPulse()

@@ -1,5 +1,6 @@
 import ClusterModel
 import GRPCCore
+import GRPCSupport
 import NIOConcurrencyHelpers
 import SwiftProtobuf
 import WarrenAPI
@@ -16,6 +17,7 @@ struct HostedSession: Sendable {
   private let clock: any Clock<Duration>
   private let peer: NodeID
   private let isManager: Bool?
+  private let traffic: ConnectionTraffic?
   private let response: RPCWriter<Warren_V1_ManagerMessage>
   private let gate: NIOLockedValueBox<SessionGate>
 
@@ -23,6 +25,7 @@ struct HostedSession: Sendable {
     self.peer = peer
     self.response = response
     isManager = service.isCallerManager()
+    traffic = service.traffic()
     dispatcher = try service.dispatcher()
     workers = service.workers
     managers = service.managers
@@ -54,7 +57,7 @@ struct HostedSession: Sendable {
   private func watch() async throws {
     while true {
       try await clock.sleep(for: timing.managerInterval)
-      try gate.withLockedValue { try $0.tick() }
+      try gate.withLockedValue { try $0.tick(receivedBytes: traffic?.receivedBytes ?? 0) }
     }
   }
 

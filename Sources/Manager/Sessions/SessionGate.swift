@@ -1,4 +1,5 @@
 import ClusterModel
+import GRPCSupport
 import WarrenAPI
 import WarrenProto
 
@@ -31,6 +32,9 @@ struct SessionGate {
   private var heartbeats = 0
   /// Our own heartbeats since the worker was last heard.
   private var missed = 0
+  private var receivedBytes = 0
+  /// Ticks in which data arrived, since the last heartbeat. Heartbeats may have queued behind that data.
+  private var busyTicks = 0
 
   init(peer: NodeID, timing: SessionTiming) {
     self.peer = peer
@@ -53,7 +57,7 @@ struct SessionGate {
     // A message of a later version means nothing here.
     case .heartbeat, nil:
       heartbeats += 1
-      if heartbeats > Self.mostHeartbeats { throw flood("heartbeats") }
+      if heartbeats > Self.mostHeartbeats + busyTicks { throw flood("heartbeats") }
       return .none
     }
   }
@@ -62,8 +66,15 @@ struct SessionGate {
   mutating func answered() { requests -= 1 }
 
   /// Once every `managerInterval`.
+  /// - Parameter total: what the connection has received so far.
   /// - Throws: when the worker is gone.
-  mutating func tick() throws(WarrenError) {
+  mutating func tick(receivedBytes total: Int = 0) throws(WarrenError) {
+    if heartbeats > 0 { busyTicks = 0 }
+    if total - receivedBytes >= ConnectionTraffic.leastProgress {
+      missed = 0
+      busyTicks += 1
+    }
+    receivedBytes = total
     heartbeats = 0
     missed += 1
     if timing.managerInterval * missed < timing.workerInterval * SessionTiming.patience { return }

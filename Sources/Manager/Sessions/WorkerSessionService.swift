@@ -1,5 +1,6 @@
 package import ClusterModel
 package import GRPCCore
+package import GRPCSupport
 import WarrenAPI
 package import WarrenProto
 
@@ -17,6 +18,7 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   let timing: SessionTiming
   let clock: any Clock<Duration>
   let isCallerManager: @Sendable () -> Bool?
+  let traffic: @Sendable () -> ConnectionTraffic?
   private let identify: Identify
 
   /// - Parameters:
@@ -25,11 +27,12 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
   ///   - managers: has to run.
   ///   - clock: for heartbeats.
   ///   - isCallerManager: by the certificate of the current call; nil when there is none.
+  ///   - traffic: of the current call's connection.
   package init(
     dispatcher: @escaping @Sendable () throws -> Dispatcher, workers: ConnectedWorkers, managers: ManagerListFeed,
     timing: SessionTiming = SessionTiming(),
     clock: any Clock<Duration> = .continuous, isCallerManager: @escaping @Sendable () -> Bool? = { nil },
-    identify: @escaping Identify
+    traffic: @escaping @Sendable () -> ConnectionTraffic? = { nil }, identify: @escaping Identify
   ) {
     self.dispatcher = dispatcher
     self.workers = workers
@@ -37,6 +40,7 @@ package struct WorkerSessionService: Warren_V1_WorkerSessions.SimpleServiceProto
     self.timing = timing
     self.clock = clock
     self.isCallerManager = isCallerManager
+    self.traffic = traffic
     self.identify = identify
   }
 

@@ -55,7 +55,8 @@ struct AccessInterceptor: ServerInterceptor {
           return try await serve(call, request, context, next)
         }
       }
-      let call = try await authorize(known, request.metadata, context.descriptor.method, source)
+      var call = try await authorize(known, request.metadata, context.descriptor.method, source)
+      call.traffic = gate.traffic(remote: context.remotePeer, local: context.localPeer)
       return try await serve(call, request, context, next)
     }
   }

@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterSecurity
 package import GRPCCore
+package import GRPCSupport
 
 /// Whose call is being served, and how much of it they may have: made by `AccessInterceptor`, there for whatever comes after it.
 package struct AuthorizedCall: Sendable {
@@ -15,6 +16,8 @@ package struct AuthorizedCall: Sendable {
   package let certificate: VerifiedCertificate?
   /// The address that the call came from, without its port.
   package let source: String
+  /// Of the connection that the call came over, if that has a certificate.
+  package var traffic: ConnectionTraffic?
 
   /// For handlers: nil when the caller may have everything, else the node whose own the caller may have.
   /// - Throws: for a call that nobody checked.

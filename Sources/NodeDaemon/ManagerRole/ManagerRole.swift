@@ -111,6 +111,7 @@ struct ManagerRole: NodeRole {
       dispatcher: { try control.duties.dispatcher() }, workers: workers, managers: managers,
       timing: SessionTiming(downAfter: configuration.nodeDownAfter),
       isCallerManager: { AuthorizedCall.current?.caller.identity.map { $0.role == .manager } },
+      traffic: { AuthorizedCall.current?.traffic },
       identify: { _ in try AuthorizedCall.callingNode() })
     var api = ManagerAPI(
       store: store, log: log, overview: { log.overview }, rollCall: { await log.rollCall() },

@@ -15,6 +15,8 @@ struct ManagerDirectory: Equatable {
 
   init(seeds: [String]) { self.seeds = seeds }
 
+  var hasSeveral: Bool { (learned.isEmpty ? seeds.count : learned.count) > 1 }
+
   /// - Returns: whether it is news. A list without managers is taken for none: nothing could be done with it.
   mutating func learn(_ list: [ManagerAddress]) -> Bool {
     let list = Array(list.filter { !$0.address.isEmpty && $0.address.utf8.count <= 300 }.prefix(Self.most))

@@ -24,6 +24,10 @@ final class ManagerLink: Sendable {
     var waiting: [UInt64: CheckedContinuation<Void, any Error>] = [:]
     /// Operations that the manager has not said to be over.
     var operations: [UInt64: AsyncStream<Never>.Continuation] = [:]
+    /// Those among them that would have to start again in another session.
+    var unresumable: Set<UInt64> = []
+    var wasTooSlow = false
+    var traffic: ConnectionTraffic?
   }
 
   let address: String
@@ -33,6 +37,10 @@ final class ManagerLink: Sendable {
   /// Which group of managers the other side is of, once it is open; it grows when the cluster is recovered without some.
   var founder: UInt64 { state.withLockedValue { $0.founder } }
   var silence: Duration { state.withLockedValue { $0.pulse.silence } }
+  /// Why it is over.
+  var failure: (any Error)? { state.withLockedValue { $0.end } }
+  /// Whether it ended by a timeout; nil when no connection was made.
+  var wasTooSlow: Bool? { state.withLockedValue { $0.traffic?.receivedBytes == nil ? nil : $0.wasTooSlow } }
   /// For one reader; the session ends with it.
   let assignments: Assignments
   private let assignmentSink: Assignments.Continuation
@@ -46,7 +54,7 @@ final class ManagerLink: Sendable {
   /// - Parameter learned: told which managers there are, whenever that changes.
   init(
     to address: String, as node: ClusterNode, operations: OperationServer, clock: any Clock<Duration>,
-    learned: @escaping @Sendable ([ManagerAddress]) async -> Void
+    hasAlternative: Bool, learned: @escaping @Sendable ([ManagerAddress]) async -> Void
   ) {
     self.address = address
     self.operations = operations
@@ -55,15 +63,18 @@ final class ManagerLink: Sendable {
     (assignments, assignmentSink) = Assignments.makeStream()
     (outgoing, outgoingSink) = AsyncStream.makeStream()
     outgoingSink.yield(.with { $0.open.node = node.wire })
+    state.withLockedValue { $0.pulse.hasAlternative = hasAlternative }
   }
 
   /// Holds the session until it is over, for whatever reason, or the task is cancelled.
   func run(_ dial: @escaping NetworkSession.Dial) async {
     do {
-      let client = GRPCClient(transport: try dial(address))
+      let connection = try dial(address)
+      state.withLockedValue { $0.traffic = connection.traffic }
+      let client = GRPCClient(transport: connection.transport)
       try await client.whileConnected {
         try await withThrowingTaskGroup(of: Void.self) { group in
-          group.addTask { try await self.converse(Stub(wrapping: client), dial) }
+          group.addTask { try await self.converse(Stub(wrapping: client), connection, dial) }
           group.addTask { try await self.watch() }
           // Said before the others have ended: closing a connection to a manager that is gone may take its time.
           do { try await group.next() } catch { end(error) }
@@ -77,7 +88,9 @@ final class ManagerLink: Sendable {
     }
   }
 
-  private func converse(_ stub: Stub, _ dial: @escaping NetworkSession.Dial) async throws {
+  private func converse(
+    _ stub: Stub, _ connection: ManagerConnection, _ dial: @escaping NetworkSession.Dial
+  ) async throws {
     do {
       try await stub.session { [outgoing] writer in
         for await message in outgoing { try await writer.write(message) }
@@ -94,15 +107,19 @@ final class ManagerLink: Sendable {
         }
       }
     } catch let error as RPCError {
+      // gRPC does not say why a handshake failed, such as over a wrong clock.
+      if error.code == .unavailable, let failure = connection.failure() {
+        throw WarrenError(.unavailable, failure.message)
+      }
       throw WarrenError(error)
     }
   }
 
   private func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: Stub, _ dial: NetworkSession.Dial) async throws {
     switch start.request {
-    case .importVolume, .loadImages, .syncFiles:
-      // On the session's connection, the manager's heartbeats would wait behind the archive, on a slow link for too long.
-      let client = GRPCClient(transport: try dial(address))
+    case .importVolume, .loadImages, .syncFiles, .copyTo, .exportVolume, .exportImage, .copyFrom:
+      // On the session's connection, heartbeats would wait behind the archive, on a slow link for too long.
+      let client = GRPCClient(transport: try dial(address).transport)
       try await client.whileConnected { try await operations.perform(start, over: over, Stub(wrapping: client)) }
     default: try await operations.perform(start, over: over, stub)
     }
@@ -111,10 +128,15 @@ final class ManagerLink: Sendable {
   private func watch() async throws {
     while true {
       try await clock.sleep(for: state.withLockedValue { $0.pulse.interval })
-      switch state.withLockedValue({ $0.pulse.tick() }) {
+      let beat = state.withLockedValue { state in
+        state.pulse.tick(receivedBytes: state.traffic?.receivedBytes, hasOperations: !state.unresumable.isEmpty)
+      }
+      switch beat {
       case .nothing: continue
       case .heartbeat: outgoingSink.yield(.with { $0.heartbeat = .init() })
-      case .lost(let why): throw WarrenError(.unavailable, "the manager at \(address) is gone; \(why); another is tried")
+      case .lost(let why):
+        state.withLockedValue { $0.wasTooSlow = true }
+        throw WarrenError(.unavailable, "the manager at \(address) is gone; \(why); another is tried")
       }
     }
   }
@@ -128,12 +150,21 @@ extension ManagerLink {
     case .opened(let opened): wasOpened(opened)
     case .assignment(let part): if let assignment = try assembled(part) { assignmentSink.yield(assignment) }
     case .answer(let answer): answered(answer.number, answer.hasError ? WarrenError(wire: answer.error) : nil)
-    case .managers(let list): await learned(list.managers.map { ManagerAddress(wire: $0) })
+    case .managers(let list):
+      if !list.managers.isEmpty { state.withLockedValue { $0.pulse.hasAlternative = list.managers.count > 1 } }
+      await learned(list.managers.map { ManagerAddress(wire: $0) })
     case .operation(let start):
       let (over, sink) = AsyncStream<Never>.makeStream()
-      state.withLockedValue { $0.operations[start.number] = sink }
+      state.withLockedValue { state in
+        state.operations[start.number] = sink
+        // A client that follows logs resumes them by itself.
+        if case .logs = start.request { return }
+        state.unresumable.insert(start.number)
+      }
       return (start, over)
-    case .over(let operation): state.withLockedValue { $0.operations.removeValue(forKey: operation.number) }?.finish()
+    case .over(let operation):
+      state.withLockedValue { _ = $0.unresumable.remove(operation.number) }
+      state.withLockedValue { $0.operations.removeValue(forKey: operation.number) }?.finish()
     // A message of a later version means nothing here.
     case .heartbeat, nil: break
     }

@@ -1,6 +1,6 @@
 package import ClusterModel
 import GRPCCore
-package import GRPCNIOTransportHTTP2Posix
+import GRPCNIOTransportHTTP2Posix
 import GRPCSupport
 package import Logging
 import SwiftProtobuf
@@ -12,11 +12,11 @@ import WarrenProto
 /// It learns from each which managers there are and keeps that in the journal, so that it finds the cluster again when those it was started
 /// with are gone.
 package actor NetworkSession: ManagerSession {
-  /// Makes a transport to the manager at `host:port`.
-  package typealias Dial = @Sendable (String) throws -> HTTP2ClientTransport.Posix
+  /// Prepares a connection to the manager at `host:port`.
+  package typealias Dial = @Sendable (String) throws -> ManagerConnection
 
-  /// Of one report, so that it stays well below what a manager takes in one message.
-  private static let mostUpdates = 200
+  /// Of one report. A follower forwards whole messages only, so on a slow link a larger one is silence to the leader.
+  private static let mostReportBytes = 32 << 10
 
   private let journal: Journal
   private let dial: Dial
@@ -30,6 +30,10 @@ package actor NetworkSession: ManagerSession {
   /// The newest group of managers that was heard of.
   private var founder: UInt64 = 0
   private var link: ManagerLink?
+  /// In the last round, every manager that accepted a connection timed out: this machine or its link is slow.
+  private var wereAllTooSlow = false
+  /// Why the last session ended, or the last round of attempts failed.
+  package private(set) var lastFailure: String?
 
   /// The manager that the session is with; of a session that is over, the one it was with.
   package var manager: String? { link?.address }
@@ -64,14 +68,21 @@ package actor NetworkSession: ManagerSession {
     var again: [String] = []
     if let last = link {
       last.end(nil)
+      lastFailure = (last.failure as? WarrenError)?.message
       // A session that is over counts against its manager, and another is tried first; unless it was only passed on to who leads no more.
       if last.hasLostItsLeader { again = [last.address] } else { directory.failed(last.address) }
       link = nil
     }
     var failures: [String] = []
+    var timeouts: [Bool] = []
     for address in again + directory.order(random: random).filter({ !again.contains($0) }) {
+      let link = ManagerLink(
+        to: address, as: node, operations: OperationServer(operations: operations, node: node.id, logger: logger),
+        clock: clock, hasAlternative: directory.hasSeveral && !wereAllTooSlow
+      ) { [weak self] list in await self?.learn(list) }
       do {
-        let link = try await open(node, at: address)
+        try await start(link)
+        wereAllTooSlow = false
         directory.worked(address)
         self.link = link
         logger.info("session.manager", metadata: ["node": "\(node.id)", "manager": "\(address)"])
@@ -79,18 +90,18 @@ package actor NetworkSession: ManagerSession {
       } catch {
         try Task.checkCancellation()
         directory.failed(address)
+        if let wasTooSlow = link.wasTooSlow { timeouts.append(wasTooSlow) }
         if (error as? WarrenError)?.code == .unauthenticated { refused() }
         failures.append("\(address): \((error as? WarrenError)?.message ?? "\(error)")")
       }
     }
+    wereAllTooSlow = !timeouts.isEmpty && !timeouts.contains(false)
+    lastFailure = failures.joined(separator: " | ")
     throw WarrenError(
       .unavailable, "no manager takes a session of node \(node.id); \(failures.joined(separator: " | ")); what runs here goes on; it is tried again")
   }
 
-  private func open(_ node: ClusterNode, at address: String) async throws -> ManagerLink {
-    let link = ManagerLink(
-      to: address, as: node, operations: OperationServer(operations: operations, node: node.id, logger: logger), clock: clock
-    ) { [weak self] list in await self?.learn(list) }
+  private func start(_ link: ManagerLink) async throws {
     // Not a child: the session lives on when this has returned, and ends with the reader of its assignments.
     let session = Task { [dial] in await link.run(dial) }
     link.endsWithItsReader(session)
@@ -105,7 +116,6 @@ package actor NetworkSession: ManagerSession {
       session.cancel()
       throw error
     }
-    return link
   }
 
   /// - Throws: when a newer group of managers was heard of than that of the one that has just taken the session.
@@ -132,8 +142,7 @@ package actor NetworkSession: ManagerSession {
 
   package func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
     let link = try current()
-    for start in stride(from: 0, to: updates.count, by: Self.mostUpdates) {
-      let part = updates[start..<min(start + Self.mostUpdates, updates.count)].map(\.bounded)
+    for part in try Self.reports(of: updates) {
       try await link.request { number in
         .with {
           $0.report.number = number
@@ -146,17 +155,32 @@ package actor NetworkSession: ManagerSession {
   /// Through the manager that the session is with. False without a session.
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }
-    let client = GRPCClient(transport: try dial(link.address))
+    let client = GRPCClient(transport: try dial(link.address).transport)
     return try await client.whileConnected { try await Warren_V1_WarrenAPI.Client(wrapping: client).loadFromPeer(reference, on: node) }
   }
 
   /// Asks the manager of the session whether this node may yield the port.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
     guard let link, !link.isOver else { throw WarrenError(.unavailable, "the worker has no session to a manager") }
-    let client = GRPCClient(transport: try dial(link.address))
+    let client = GRPCClient(transport: try dial(link.address).transport)
     try await client.whileConnected {
       try await Warren_V1_WarrenAPI.Client(wrapping: client).requireSecondPort(port, of: node)
     }
+  }
+
+  static func reports(of updates: [TaskStatusUpdate]) throws -> [[Warren_V1_TaskStatusUpdate]] {
+    var reports: [[Warren_V1_TaskStatusUpdate]] = []
+    var room = 0
+    for update in updates.map(\.bounded) {
+      let size = (try update.serializedBytes() as [UInt8]).count
+      if size >= room {
+        reports.append([])
+        room = mostReportBytes
+      }
+      reports[reports.count - 1].append(update)
+      room -= size
+    }
+    return reports
   }
 
   private func current() throws(WarrenError) -> ManagerLink {

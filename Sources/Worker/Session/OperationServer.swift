@@ -21,8 +21,11 @@ struct OperationServer: Sendable {
   /// - Throws: when the certificate that the session was opened with counts no more: the next one is opened with that of now.
   func perform(_ start: Warren_V1_OperationStart, over: AsyncStream<Never>, _ stub: ManagerLink.Stub) async throws {
     let (inputs, arrival) = AsyncStream<Inputs>.makeStream()
+    // The manager waits for this call, so a connection of its own is tried for as long as the session lasts.
+    var options = CallOptions.defaults
+    options.waitForReady = true
     do {
-      try await stub.operate { writer in
+      try await stub.operate(options: options) { writer in
         try await writer.write(.with { $0.number = start.number })
         do {
           try await run(start, inputs, writer)

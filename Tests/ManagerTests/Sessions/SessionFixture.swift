@@ -52,7 +52,9 @@ struct SessionFixture: Sendable {
     ) { address in
       dialled(address)
       let manager = try HostPort(manager: address)
-      return try HTTP2ClientTransport.Posix(target: .ipv4(address: manager.host, port: manager.port), transportSecurity: .plaintext)
+      let transport = try HTTP2ClientTransport.Posix(
+        target: .ipv4(address: manager.host, port: manager.port), transportSecurity: .plaintext)
+      return ManagerConnection(transport)
     }
   }
 

@@ -21,6 +21,17 @@ import WarrenProto
     #expect(gate.silence == .milliseconds(5500))
   }
 
+  @Test func dataIsASignOfLifeAndPingsAreNot() throws {
+    var gate = SessionGate(peer: "n1", timing: SessionTiming())
+    _ = try gate.take(openMessage())
+    for tick in 1...100 { try gate.tick(receivedBytes: tick * 1400) }
+    #expect(gate.silence == .zero)
+    // They have waited behind the data.
+    for _ in 0..<25 { _ = try gate.take(Self.heartbeat) }
+    for tick in 1...11 { try gate.tick(receivedBytes: 140_000 + tick * 39) }
+    #expect(throws: WarrenError.self) { try gate.tick(receivedBytes: 140_468) }
+  }
+
   @Test func aShortGraceMeansOftenerHeartbeats() {
     #expect(SessionTiming(downAfter: .seconds(10)).workerInterval == .seconds(2))
     #expect(SessionTiming(downAfter: .seconds(4)).workerInterval == .seconds(1))

@@ -112,6 +112,17 @@ import Worker
     }
   }
 
+  @Test func waitsOutAPauseOfItsOnlyManager() async throws {
+    try await SessionFixture.run { fixture in
+      let session = try fixture.session()
+      var assignments = try await session.open(SessionFixture.node).makeAsyncIterator()
+      _ = try await assignments.next()
+      try await fixture.passTime(until: "the pause is over") { await session.silence >= .seconds(4) }
+      try await fixture.addTask("t1")
+      #expect(try await assignments.nextTasks() == ["t1"])
+    }
+  }
+
   @Test func heartbeatsKeepBothEndsContent() async throws {
     try await SessionFixture.run { fixture in
       let session = try fixture.session()

@@ -9,6 +9,7 @@ import GRPCSupport
 import Listeners
 import Logging
 import NIOConcurrencyHelpers
+import NIOCore
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -186,7 +187,12 @@ struct NetworkFixture: Sendable {
     _ tls: ManagerTLS, _ body: @Sendable (GRPCClient<HTTP2ClientTransport.Posix>) async throws -> Result
   ) async throws -> Result {
     let transport = try HTTP2ClientTransport.Posix(
-      target: .ipv4(address: "127.0.0.1", port: port), transportSecurity: .customSecure, config: .defaults { tls.secure(&$0) },
+      target: .ipv4(address: "127.0.0.1", port: port), transportSecurity: .customSecure,
+      config: .defaults { config in
+        config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
+          channel.eventLoop.makeCompletedFuture { try tls.secure(channel) }
+        }
+      },
       serviceConfig: ServiceConfig(methodConfig: [MethodConfig(names: [.init(service: "")], waitForReady: false)]))
     let client = GRPCClient(transport: transport)
     return try await client.whileConnected { try await body(client) }

@@ -1,0 +1,41 @@
+package import NIOCore
+import Synchronization
+
+/// Counts the bytes that a connection receives. On a slow link they show that the peer is alive, long before a large
+/// message is complete.
+package final class ConnectionTraffic: Sendable {
+  /// Fewer bytes between two checks may be pings or window updates. Those can come from a manager that only forwards.
+  package static let leastProgress = 512
+
+  private let count = Mutex<Int?>(nil)
+
+  package init() {}
+
+  /// Nil until the connection is made.
+  package var receivedBytes: Int? { count.withLock { $0 } }
+
+  package func record(bytes: Int) { count.withLock { $0 = ($0 ?? 0) + bytes } }
+
+  /// Call it on the channel's event loop, after TLS is added: TLS passes on whole records only.
+  package func observe(_ channel: any Channel) throws {
+    try channel.pipeline.syncOperations.addHandler(Handler(self), position: .first)
+  }
+
+  private final class Handler: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+
+    private let traffic: ConnectionTraffic
+
+    init(_ traffic: ConnectionTraffic) { self.traffic = traffic }
+
+    func channelActive(context: ChannelHandlerContext) {
+      traffic.record(bytes: 0)
+      context.fireChannelActive()
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      traffic.record(bytes: unwrapInboundIn(data).readableBytes)
+      context.fireChannelRead(data)
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package import ClusterModel
+package import GRPCNIOTransportHTTP2Posix
+package import GRPCSupport
+
+/// A transport to one manager, with what gRPC does not report about it.
+package struct ManagerConnection: Sendable {
+  let transport: HTTP2ClientTransport.Posix
+  let traffic: ConnectionTraffic
+  /// Why the connection could not be made, if that is known.
+  let failure: @Sendable () -> WarrenError?
+
+  package init(
+    _ transport: HTTP2ClientTransport.Posix, traffic: ConnectionTraffic = ConnectionTraffic(),
+    failure: @escaping @Sendable () -> WarrenError? = { nil }
+  ) {
+    self.transport = transport
+    self.traffic = traffic
+    self.failure = failure
+  }
+}
