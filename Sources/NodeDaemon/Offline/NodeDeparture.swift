@@ -30,7 +30,9 @@ package struct NodeDeparture: Sendable {
   /// For the daemon to stop its containers and end.
   private static let patience = Duration.seconds(150)
 
-  package func run() async throws {
+  /// - Returns: whether the cluster was told.
+  @discardableResult
+  package func run() async throws -> Bool {
     let directory = DataDirectory(dataDir)
     let own = try credentials(directory)
     let isServed = try directory.isInUse()
@@ -40,7 +42,9 @@ package struct NodeDeparture: Sendable {
         "no daemon runs on \(dataDir), which could stop the containers of node \(own.identity.node); start it (warren start), then leave; or use --force"
       )
     }
+    var wasTold = true
     do { try await leave(own, try await addresses(directory, own), directory, mayDrain: isServed) } catch  where force && !isServed {
+      wasTold = false
       console.note("Note: the cluster was not told: \(error); remove the node there: warren node remove \(own.identity.node) --force")
     }
     if isServed {
@@ -52,6 +56,7 @@ package struct NodeDeparture: Sendable {
     let volumes = await VolumeDirectories(root: "\(directory.path)/volumes").list(nil, withSizes: false)
     for volume in volumes { console.note("Note: the data of volume \(volume.name) stays in \(directory.path)/volumes/\(volume.dataID)/data") }
     console.line("✓ Node left the cluster: \(own.identity.node)")
+    return wasTold
   }
 
   private func credentials(_ directory: DataDirectory) throws -> NodeCredentials {

@@ -44,7 +44,9 @@ package struct NodeReset {
   }
 
   /// The agent does it, as for a node that was removed.
-  private func removeRunningParts(of credentials: NodeCredentials) async throws {
+  func removeRunningParts(
+    of credentials: NodeCredentials, keepsImages: Bool = false, timeout: Duration = RoleWatch.patience
+  ) async throws {
     let identity = credentials.identity
     let configuration = try DaemonConfiguration(
       nodeID: identity.node, dataDirectory: directory.path, settings: try directory.settings() ?? .empty, hostname: DaemonConfiguration.hostname(),
@@ -62,8 +64,8 @@ package struct NodeReset {
       configuration, of: identity.cluster, bridge: try BridgeClaim(configuration.bridge), keys: [], journal: journal, session: NoManager(),
       remote: unused, logger: logger)
     let running = Task { try await worker.run() }
-    let isEmpty = await worker.agent.dismiss(within: RoleWatch.patience)
-    if isEmpty { _ = try? await worker.operations.pruneImages() }
+    let isEmpty = await worker.agent.dismiss(within: timeout)
+    if isEmpty, !keepsImages { _ = try? await worker.operations.pruneImages() }
     running.cancel()
     _ = await running.result
     if !isEmpty {

@@ -11,6 +11,7 @@ package enum Detachment {
   /// Tells that second command that the node is new, and so is to be removed if it does not start.
   private static let marker = "WARREN_NEW_NODE"
   private static let contactTimeout = Duration.seconds(60)
+  private static let cleanupTimeout = Duration.seconds(20)
 
   /// - Returns: only what went wrong.
   static func goOn(_ invocation: DaemonInvocation, created: Daemon.Command?) -> WarrenError {
@@ -31,10 +32,8 @@ package enum Detachment {
       try await SystemdUnit.enable(for: directory, logArguments: invocation.logArguments, program: try WorkerNode.ownProgram())
       if !created.isEmpty { try await awaitContact() }
     } catch let error as WarrenError where !created.isEmpty {
-      try? await SystemdUnit.disable()
-      let silent = Console(write: { _ in }, note: { _ in })
-      try? await NodeDeparture(dataDir: invocation.dataDir, force: true, console: silent) { _, _ in }.run()
-      throw WarrenError(error.code, "\(error.message); the new node was removed again")
+      let outcome = await removeNewNode(directory, hasJoined: created == "node")
+      throw WarrenError(error.code, "\(error.message); \(outcome)")
     }
     let identity = try directory.credentials()?.identity
     let (node, isManager) = (identity?.node.rawValue ?? "", identity?.role != .worker)
@@ -50,6 +49,33 @@ package enum Detachment {
       "✓ \(head)", "  Cluster ID: \(identity?.cluster.rawValue ?? "")", "  Node ID: \(node)", "  Log: journalctl -u warren", "", "Next steps:",
     ]
     for line in lines + next.map({ "  \($0)" }) { invocation.console.line(line) }
+  }
+
+  /// - Returns: what became of the node, and what is left to do.
+  private static func removeNewNode(_ directory: DataDirectory, hasJoined: Bool) async -> String {
+    let silent = Console(write: { _ in }, note: { _ in })
+    var outcome = ["the new node was removed again from this machine"]
+    try? await SystemdUnit.disable()
+    do {
+      guard try !directory.isInUse() else { throw WarrenError(.failedPrecondition, "its daemon did not stop") }
+      guard let credentials = try directory.credentials() else { return outcome[0] }
+      do {
+        // The images may be those of an earlier node, on a site without a registry.
+        try await NodeReset(dataDir: directory.path, deletesVolumes: false, console: silent)
+          .removeRunningParts(of: credentials, keepsImages: true, timeout: cleanupTimeout)
+      } catch {
+        outcome.append("any links and firewall rules that it made stay until the next reboot")
+      }
+      let wasTold = try await NodeDeparture(dataDir: directory.path, force: true, console: silent) { _, _ in }.run()
+      if hasJoined, !wasTold {
+        let command = "warren node remove \(credentials.identity.node) --force"
+        outcome.append("the cluster still lists it, so run on a manager: \(command)")
+      }
+      return outcome.joined(separator: "; ")
+    } catch {
+      let reason = (error as? WarrenError)?.message ?? "\(error)"
+      return "the new node could not be removed (\(reason)); run: warren reset --data-dir \(directory.path)"
+    }
   }
 
   /// A daemon counts as started without a manager in reach, but a new node must have reached one.

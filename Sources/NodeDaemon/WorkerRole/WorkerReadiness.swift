@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import Logging
 import ServiceLifecycle
+import WarrenAPI
 import Worker
 
 /// Says that the worker works: it knows what it runs and holds a session, or goes on without one.
@@ -27,8 +28,7 @@ struct WorkerReadiness: Service {
     logger.info("daemon.ready", metadata: ["manager": "\(manager ?? "none")"])
     Memory.trim()
     if manager == nil {
-      SystemdNotifier.ready("started, but has reached no manager or no containerd")
-      try? await cancelWhenGracefulShutdown { while await !agent.isConnected { try await Task.sleep(for: .seconds(1)) } }
+      do { try await cancelWhenGracefulShutdown { try await reportFailuresUntilConnected() } } catch { return }
     }
     SystemdNotifier.ready()
     try? await gracefulShutdown()
@@ -42,6 +42,15 @@ struct WorkerReadiness: Service {
       Manager: \(manager ?? "none can be reached now; what runs here goes on, and they are tried again")
 
     """
+  }
+
+  /// `systemctl status` shows them, and `--detach` quotes the last.
+  private func reportFailuresUntilConnected() async throws {
+    while await !agent.isConnected {
+      let failure = await session.lastFailure.map { " (last error: \(SafeText.singleLine($0).clipped(toBytes: 2048)))" }
+      SystemdNotifier.ready("started, but has reached no manager or no containerd\(failure ?? "")")
+      try await Task.sleep(for: .seconds(1))
+    }
   }
 
   private func untilConnected() async throws {
