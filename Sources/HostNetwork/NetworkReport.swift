@@ -13,6 +13,8 @@ package struct NetworkReport: Codable, Equatable, Sendable {
   /// Peers by how they are reached.
   package var relayed: [String] = []
   package var unreachable: [String] = []
+  /// Peers that are reached, but whose firewall drops probes. Nil from a daemon of 0.2.0.
+  package var droppingProbes: [String]?
 
   package init() {}
 
@@ -21,6 +23,7 @@ package struct NetworkReport: Codable, Equatable, Sendable {
     port = mesh.paths.isEmpty ? nil : mesh.port
     relayed = mesh.paths.filter { $0.value == .relayed }.map(\.key.rawValue).sorted()
     unreachable = mesh.health.filter(\.value.isSilent).map(\.key.rawValue).sorted()
+    droppingProbes = mesh.droppingProbes.map(\.rawValue)
   }
 
   /// Nil when no daemon has run since the machine started.

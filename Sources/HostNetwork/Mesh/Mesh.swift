@@ -27,6 +27,7 @@ package actor Mesh {
   package struct Report: Equatable, Sendable {
     package var health: [NodeID: PeerHealth] = [:]
     package var paths: [NodeID: MeshPeerStatus.Path] = [:]
+    package var droppingProbes: [NodeID] = []
     package var port: UInt16
     /// Why there is no device, though one is needed.
     package var problem: String?
@@ -240,6 +241,11 @@ package actor Mesh {
     let state = try device.read()
     let present = plan.peers.compactMapValues { state.peers[$0.publicKey] }
     if present.count != plan.peers.count || present.count != state.peers.count { isConfigured = false }
+    // WireGuard follows a peer to another path by itself.
+    let hasRoamed = plan.peers.values.contains { peer in
+      present[peer.id].map { $0.allowedIPs != plan.allowedIPs(of: peer, at: $0.reading.endpoint) } ?? false
+    }
+    if hasRoamed, let surroundings = paths?.surroundings { try link?.configure(plan, surroundings) }
     handshakes = present.compactMapValues(\.lastHandshake)
     if exchange(&report.port, with: state.port) != state.port { signal.continuation.yield() }
     let now = now
@@ -288,7 +294,7 @@ package actor Mesh {
         switch action {
         case .send(let id, let packet): if let peer = plan.peers[id] { socket?.send(packet, to: peer.address) }
         case .move(let id, let endpoint):
-          if let peer = plan.peers[id] { try link.device.apply([WireGuardChange(publicKey: peer.publicKey, endpoint: endpoint)]) }
+          if let peer = plan.peers[id] { try link.move(peer, to: endpoint, plan) }
         case .restart(let id, let endpoint): if let peer = plan.peers[id] { try link.restart(peer, at: endpoint, plan) }
         }
       } catch {
@@ -301,6 +307,7 @@ package actor Mesh {
   private func updateReport() {
     var new = report
     (new.health, new.paths) = (paths?.health ?? [:], [:])
+    new.droppingProbes = paths?.peersDroppingProbes(now: now) ?? []
     if let paths {
       // Not while a direct path is being tried.
       new.paths = paths.wakeUp != nil ? report.paths : paths.plan.peers.mapValues { paths.status(of: $0.id, now: now).path }

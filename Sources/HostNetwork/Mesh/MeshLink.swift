@@ -61,23 +61,35 @@ struct MeshLink {
     let keys = Set(plan.peers.values.map(\.publicKey))
     var changes = present.keys.filter { !keys.contains($0) }.map { WireGuardChange(publicKey: $0, removes: true) }
     for peer in plan.peers.values {
-      var change = Self.addition(of: peer, plan)
       let old = present[peer.publicKey]
+      var change = Self.addition(of: peer, at: old?.reading.endpoint, plan)
       if old?.reading.endpoint == nil { change.endpoint = surroundings.endpoints(of: peer).first }
       if old?.allowedIPs == change.allowedIPs { change.allowedIPs = nil }
       if old?.keepaliveSeconds == change.keepaliveSeconds { change.keepaliveSeconds = nil }
       if change.endpoint != nil || change.allowedIPs != nil || change.keepaliveSeconds != nil { changes.append(change) }
     }
     let routing = try RoutingSocket()
-    let own = settings.isRelayOnly ? [LinkAddress(address: plan.own.address)] : []
-    try routing.setAddresses(plan.laneAddresses.union(own), of: settings.device, index: index)
-    // Where a manager and a worker share a machine, the worker's routes win.
-    try routing.add(.init(destination: plan.range.subnet, link: index, source: plan.own.address, metric: settings.isRelayOnly ? 5000 : 0))
+    // Where a manager and a worker share a machine, the worker's routes win. So the manager's addresses have no prefix,
+    // which would bring a route of its own.
+    let metric: UInt32 = settings.isRelayOnly ? 5000 : 0
+    let lanes = plan.laneAddresses
+    let bare = Set((lanes.map(\.address) + [plan.own.address]).map { LinkAddress(address: $0) })
+    try routing.setAddresses(settings.isRelayOnly ? bare : lanes, of: settings.device, index: index)
+    try routing.add(.init(destination: plan.range.subnet, link: index, source: plan.own.address, metric: metric))
+    for lane in lanes where settings.isRelayOnly {
+      try routing.add(.init(destination: lane.subnet, link: index, source: lane.address, metric: metric))
+    }
     try device.apply(changes)
   }
 
+  func move(_ peer: MeshPeer, to endpoint: HostPort, _ plan: MeshPlan) throws {
+    // Lanes must go with the same change. They come back with `configure`.
+    let allowed = plan.carriesLanes(to: peer, at: endpoint) ? nil : plan.allowedIPs(of: peer, at: endpoint)
+    try device.apply([WireGuardChange(publicKey: peer.publicKey, endpoint: endpoint, allowedIPs: allowed)])
+  }
+
   func restart(_ peer: MeshPeer, at endpoint: HostPort, _ plan: MeshPlan) throws {
-    var addition = Self.addition(of: peer, plan)
+    var addition = Self.addition(of: peer, at: endpoint, plan)
     addition.endpoint = endpoint
     try device.apply([WireGuardChange(publicKey: peer.publicKey, removes: true), addition])
   }
@@ -96,9 +108,11 @@ struct MeshLink {
     }
   }
 
-  private static func addition(of peer: MeshPeer, _ plan: MeshPlan) -> WireGuardChange {
+  private static func addition(of peer: MeshPeer, at endpoint: HostPort?, _ plan: MeshPlan) -> WireGuardChange {
     let staysOpen = plan.wanted.contains(peer.id) || peer.relayLane != nil
-    return WireGuardChange(publicKey: peer.publicKey, allowedIPs: plan.allowedIPs(of: peer), keepaliveSeconds: staysOpen ? keepaliveSeconds : 0)
+    return WireGuardChange(
+      publicKey: peer.publicKey, allowedIPs: plan.allowedIPs(of: peer, at: endpoint),
+      keepaliveSeconds: staysOpen ? keepaliveSeconds : 0)
   }
 
   private static func freePort(avoiding reserved: Set<UInt16>) -> UInt16 {

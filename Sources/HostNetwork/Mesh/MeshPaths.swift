@@ -17,8 +17,10 @@ struct MeshPaths {
 
   /// What WireGuard adds to a packet over IPv4.
   private static let overhead = 60
-  /// Every IPv6 path carries this.
-  private static let safeMTU = 1280
+  /// Every IPv6 path carries 1,280 bytes, of which the tunnel takes 80.
+  private static let safeMTU = 1200
+  /// Fits `safeMTU` when it is wrapped. WireGuard pads to multiples of 16.
+  private static let safeRelayedMTU = (safeMTU - overhead) / 16 * 16
   private static let probesPerSecond = 50
   /// For so long after its last probe, a peer's daemon may only be restarting.
   static let restartGrace = Duration.seconds(15)
@@ -135,9 +137,13 @@ struct MeshPaths {
     return perform([step], id, wantsStatus: wantsStatus, now: now)
   }
 
+  func peersDroppingProbes(now: Duration) -> [NodeID] {
+    peers.filter { $0.value.path.dropsProbes(now: now) }.keys.sorted()
+  }
+
   func mtu(to id: NodeID) -> Int {
-    let path = peers[id]?.path
-    return fullMTU(to: id) - (path?.dropsLargePackets == true ? max(0, deviceMTU - Self.safeMTU) : 0)
+    guard let path = peers[id]?.path, path.dropsLargePackets else { return fullMTU(to: id) }
+    return min(fullMTU(to: id), plan.isRelayed(path.endpoint) ? Self.safeRelayedMTU : Self.safeMTU)
   }
 
   func status(of id: NodeID, now: Duration) -> MeshPeerStatus {

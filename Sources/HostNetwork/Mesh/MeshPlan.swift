@@ -18,31 +18,38 @@ package struct MeshPlan: Equatable, Sendable {
     relays = Dictionary(peers.values.compactMap { peer in peer.relayLane.map { ($0, peer) } }) { first, _ in first }
   }
 
-  /// A relay is only in the lanes below its own. Otherwise two relays could each reach a dead node through the other, and
-  /// its packets would circle for ever, wrapped once more each time.
-  private static func isMember(_ peer: MeshPeer, ofLane lane: Int) -> Bool { lane < peer.relayLane ?? .max }
-
-  /// The lanes that this node has an address in.
+  /// This node's address in the lane of each other relay.
   var laneAddresses: Set<LinkAddress> {
     Set(
-      relays.keys.filter { Self.isMember(own, ofLane: $0) }.map {
+      relays.keys.map {
         LinkAddress(address: range.address(of: own.firstBlock, inLane: $0), prefixLength: range.lane($0).prefixLength)
       })
   }
 
-  /// They do not change with the path.
-  func allowedIPs(of peer: MeshPeer) -> Set<IPv4Subnet> {
+  /// Whether the tunnel to this endpoint may carry other tunnels. One that is relayed itself may only if its lane is
+  /// below the lanes of both its ends. Otherwise two relays could each reach a dead node through the other, and its
+  /// packets would circle for ever, wrapped once more each time.
+  func carriesLanes(to peer: MeshPeer, at endpoint: HostPort?) -> Bool {
+    guard let lowest = [own.relayLane, peer.relayLane].compactMap(\.self).min(),
+      let host = endpoint.flatMap({ IPv4Address($0.host) }), range.lanes.contains(host)
+    else { return true }
+    return host < range.lane(lowest).network
+  }
+
+  /// The peer's blocks are among them on every path.
+  func allowedIPs(of peer: MeshPeer, at endpoint: HostPort?) -> Set<IPv4Subnet> {
     var allowed = Set(peer.blocks)
-    if let lane = peer.relayLane, Self.isMember(own, ofLane: lane) { allowed.insert(range.lane(lane)) }
-    if let lane = own.relayLane, Self.isMember(peer, ofLane: lane) {
+    guard carriesLanes(to: peer, at: endpoint) else { return allowed }
+    if let lane = peer.relayLane { allowed.insert(range.lane(lane)) }
+    if let lane = own.relayLane {
       allowed.insert(IPv4Subnet(address: range.address(of: peer.firstBlock, inLane: lane), prefixLength: 32))
     }
     return allowed
   }
 
-  /// The peer's endpoint through each relay that both can use.
+  /// The peer's endpoint through each other relay. Low lanes come first: a relay of 0.2.0 uses no others.
   func relayedEndpoints(of peer: MeshPeer) -> [(relay: NodeID, endpoint: HostPort)] {
-    relays.sorted { $0.key < $1.key }.filter { Self.isMember(own, ofLane: $0.key) && Self.isMember(peer, ofLane: $0.key) }.map { lane, relay in
+    relays.sorted { $0.key < $1.key }.filter { $0.value.id != peer.id }.map { lane, relay in
       (relay.id, HostPort(host: range.address(of: peer.firstBlock, inLane: lane).description, port: Int(peer.port)))
     }
   }

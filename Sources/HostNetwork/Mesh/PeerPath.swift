@@ -31,7 +31,11 @@ struct PeerPath {
   }
 
   /// Of a probe, after which the peer is silent and another path is tried.
-  static let timeout = Duration.milliseconds(2500)
+  private static let shortestTimeout = Duration.seconds(3)
+  /// For a peer whose firewall drops probes. WireGuard itself answers any data within 10 s, with a keepalive.
+  private static let keepaliveTimeout = Duration.seconds(13)
+  /// Of WireGuard's first handshake message.
+  private static let initiationSize: UInt64 = 148
   static let tickInterval = Duration.milliseconds(500)
   private static let longestTrialPause = Duration.seconds(600)
 
@@ -53,6 +57,13 @@ struct PeerPath {
 
   private var reading: Reading?
   private var wasHeard = false
+  /// A probe was answered in this WireGuard session. From then on only replies count: other packets also arrive when
+  /// the path is cut in one direction.
+  private var answersProbes = false
+  /// Since when the tunnel has worked without any reply.
+  private var unconfirmedSince: Duration?
+  private var lastData = Duration.zero
+  private var lastTick: Duration?
   private var unansweredSince: Duration?
   /// The position among the candidates, and when to go on to the next.
   private var search: (attempt: Int, until: Duration)?
@@ -73,23 +84,32 @@ struct PeerPath {
   var wakeUp: Duration? { trial?.nextStep }
   var isConnected: Bool { wasHeard && search == nil && !isSilent }
 
+  /// The tunnel works, but a firewall drops the probes or their replies.
+  func dropsProbes(now: Duration) -> Bool { isConnected && now - (unconfirmedSince ?? now) >= .seconds(5) }
+
   /// - Parameters:
   ///   - interval: between probes while there is no traffic; nil when the peer is not wanted.
   ///   - leads: this end proposes the tries of a direct path.
   mutating func tick(_ new: Reading, _ candidates: Candidates, interval: (idle: Duration, busy: Duration)?, leads: Bool, now: Duration) -> [Action] {
+    skipOwnPause(now: now)
     observe(new, now: now)
     if trial != nil { return continueTrial(now: now) }
     guard let interval else {
       (unansweredSince, search, isSilent) = (nil, nil, false)
+      unconfirmedSince = nil
       return []
     }
     if let since = unansweredSince {
-      isSilent = now - since >= Self.timeout
-      if now >= search?.until ?? since + (wasHeard ? Self.timeout : .seconds(1)) { return tryNext(candidates, now: now) + [probe(now: now)] }
-      return now - (lastProbe ?? since) >= (isSilent ? interval.busy : Self.tickInterval / 2) ? [probe(now: now)] : []
+      let deadline = deadline(ofProbeAt: since)
+      isSilent = isSilent || now >= deadline
+      if now >= search?.until ?? (wasHeard ? deadline : since + .seconds(1)) {
+        return tryNext(candidates, now: now) + [probe(now: now)]
+      }
+      let pause = isSilent || dropsProbes(now: now) ? interval.busy : Self.tickInterval / 2
+      return now - (lastProbe ?? since) >= pause ? [probe(now: now)] : []
     }
     if leads, let proposal = proposal(candidates, now: now) { return [proposal] }
-    let isBusy = now < busyUntil
+    let isBusy = now < busyUntil || unconfirmedSince != nil
     let large = wasHeard ? checkSize(every: .seconds(isBusy ? 5 : 60), now: now) : []
     // A little early, since ticks are never exactly on time.
     let isDue = lastProbe.map { now - $0 >= (isBusy ? interval.busy : interval.idle) - Self.tickInterval / 4 } ?? true
@@ -106,14 +126,19 @@ struct PeerPath {
   }
 
   mutating func received(_ packet: ProbePacket, _ candidates: Candidates, now: Duration) -> [Action] {
-    heard()
     if packet.isReply {
+      heard()
+      answersProbes = true
+      unconfirmedSince = nil
       lastReply = now
       if let sent = outstanding.removeValue(forKey: packet.sequence) { roundTrip = now - sent }
       if let large = largeProbe, large.sequence == packet.sequence { (largeProbe, dropsLargePackets) = ((large.sequence, large.at, 0, false), false) }
       if trial?.probes.contains(packet.sequence) == true { trial?.hasWorked = true }
     } else {
       probeBytes += packet.size + 64
+      receivedData(now: now)
+      // The peer may have found a path. A reply confirms it before the search moves on.
+      if isSilent, now - (lastProbe ?? .zero) >= Self.tickInterval / 2 { return [probe(now: now)] }
     }
     // The proposer begins with the reply, within half a round trip of the other end.
     return packet.probe.trial.map { beginTrial(Int($0), candidates, now: now) } ?? []
@@ -124,10 +149,34 @@ struct PeerPath {
     if new.endpoint != endpoint, trial == nil { largeProbe = nil }
     endpoint = new.endpoint
     guard let old = reading else { return wasHeard = new.receivedBytes > 0 }
-    // Any packet of the peer counts, so that a host which ignores ICMP keeps its path. A restart zeroes the counts.
-    if new.receivedBytes != old.receivedBytes, new.receivedBytes > 0 { heard() }
+    // A restart zeroes the counts. A peer that hears nothing sends only handshake initiations.
+    let received = new.receivedBytes - (new.receivedBytes < old.receivedBytes ? 0 : old.receivedBytes)
+    if !received.isMultiple(of: Self.initiationSize) { receivedData(now: now) }
     probeBytes = min(probeBytes - Int(clamping: new.sentBytes - min(old.sentBytes, new.sentBytes)), 3000)
     if probeBytes < -300 { (probeBytes, busyUntil) = (0, now + .seconds(30)) }
+  }
+
+  private mutating func receivedData(now: Duration) {
+    lastData = now
+    guard !answersProbes else { return }
+    heard()
+    unconfirmedSince = unconfirmedSince ?? now
+  }
+
+  private func deadline(ofProbeAt sent: Duration) -> Duration {
+    if unconfirmedSince != nil { return sent + Self.keepaliveTimeout }
+    let timeout = max(Self.shortestTimeout, min(roundTrip ?? .zero, .seconds(2)) * 3)
+    // A saturated link loses probes too, so arriving data extends the wait, up to twice its length.
+    return min(max(sent, lastData), sent + timeout) + timeout
+  }
+
+  /// Replies could not be read while this process did not run.
+  private mutating func skipOwnPause(now: Duration) {
+    let pause = now - (lastTick ?? now) - Self.tickInterval * 2
+    lastTick = now
+    guard pause > .zero else { return }
+    unansweredSince = unansweredSince.map { min($0 + pause, now) }
+    search?.until += pause
   }
 
   private mutating func heard() { (wasHeard, isSilent, unansweredSince, search) = (true, false, nil, nil) }
@@ -142,7 +191,12 @@ struct PeerPath {
     search = (attempt, now + .seconds(min(1 + attempt / all.count, 3)) - Self.tickInterval / 4)
     (trials, nextTrial) = (0, nil)
     let next = all[attempt % all.count]
-    if !hasJustFailed { reading?.receivedBytes = 0 }
+    if !hasJustFailed {
+      reading?.receivedBytes = 0
+      // A new session takes a handshake, so its data proves both directions.
+      answersProbes = false
+      unconfirmedSince = nil
+    }
     return [hasJustFailed ? .move(next) : .restart(next)]
   }
 

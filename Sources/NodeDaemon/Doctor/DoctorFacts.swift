@@ -85,6 +85,7 @@ struct DoctorFacts: Sendable, Equatable {
   var inputFilters: [InputFilter] = []
   /// The same for WireGuard's UDP port.
   var meshFilters: [InputFilter] = []
+  var probeFilter: ProbeFilter?
   var kernelWireGuard = Trial.untried("needs root")
   /// From the daemon; nil when none has run since the machine started.
   var network: NetworkReport?

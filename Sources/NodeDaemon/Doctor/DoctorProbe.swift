@@ -29,6 +29,7 @@ struct DoctorProbe: Sendable {
     async let wireGuard = trial(isRoot, "unshare", ["-n", "ip", "link", "add", "trial", "type", "wireguard"])
     let report = NetworkReport.read(for: network)
     async let meshFilters = isRoot ? InputFilter.find(closing: [Int(report?.port ?? meshPort)], transport: "udp") : nil
+    async let probeFilter = isRoot ? ProbeFilter.find(device: network.links.mesh, range: report?.range ?? "") : nil
     async let filters = isRoot ? ForwardFilter.find(for: network) : nil
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
     let runtimes = ["runc", "crun"].filter { Self.program($0) != nil }
@@ -45,7 +46,8 @@ struct DoctorProbe: Sendable {
       forwardFilters: await filters,
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
       ports: ports.map { DoctorFacts.Port(number: $0.port.hostPort, use: $0.use, holder: HostPorts.holder(of: $0.port)) }, disk: disk(),
-      clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [], kernelWireGuard: await wireGuard,
+      clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [],
+      probeFilter: await probeFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
       secondPortFilters: isRoot ? await secondPortFilters() : [:])
   }

@@ -71,6 +71,7 @@ extension DoctorRules {
         "mesh", "no answer from \(report.unreachable.joined(separator: ", ")): they are down, or UDP port \(port) is blocked on the way",
         fix: "open UDP \(port) between the nodes, or from all of them to a manager, which then relays; see 'warren network peers'")
     }
+    if let check = meshProbes(facts.probeFilter, report) { return check }
     return .ok("mesh", "UDP port \(port)" + (report.relayed.isEmpty ? "" : "; through a relay: \(report.relayed.joined(separator: ", "))"))
   }
 
@@ -81,6 +82,22 @@ extension DoctorRules {
       "to publish \(port.port) in a cluster: " + opening(filter, "\(port.transport)")
     }
     return .ok("second ports", ((yields.isEmpty ? ["no port is yielded"] : yields) + hints).joined(separator: "; "))
+  }
+
+  private static func meshProbes(_ filter: ProbeFilter?, _ report: NetworkReport) -> DoctorCheck? {
+    let effect = "the mesh's probes (ICMP echo in the tunnel), so failures are noticed late, and a small MTU not at all"
+    guard let range = report.range else { return nil }
+    let iptables = "iptables -I INPUT -s \(range) -p icmp -j ACCEPT"
+    if let filter {
+      let nft = "nft insert rule \(filter.table) \(filter.chain) ip saddr \(range) ip protocol icmp accept"
+      return .warning(
+        "mesh", "chain \(filter.chain) of table \(filter.table) drops \(effect)",
+        fix: filter.chain == "INPUT" ? iptables : nft)
+    }
+    guard let peers = report.droppingProbes, !peers.isEmpty else { return nil }
+    return .warning(
+      "mesh", "a firewall on \(peers.joined(separator: ", ")) drops \(effect)",
+      fix: "allow them there, for example with: \(iptables)")
   }
 
   private static func closed(_ filter: InputFilter, _ transport: String) -> String {

@@ -66,10 +66,61 @@ private let seeds: ClosedRange<UInt64> = 1...8
 
   @Test(arguments: seeds) func aPathThatDropsLargePacketsGetsASmallerMTUUntilItHeals(seed: UInt64) throws {
     var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
-    mesh.largestPacket = 1400
-    #expect(mesh.run(seconds: 70) { $0.status(0, 1)?.mtu == 1280 } != nil)
+    mesh.largestPacket = 1280
+    #expect(mesh.run(seconds: 70) { $0.status(0, 1)?.mtu == 1200 } != nil)
     mesh.largestPacket = 1500
     #expect(mesh.run(seconds: 130) { $0.status(0, 1)?.mtu == 1420 } != nil)
+  }
+
+  @Test(arguments: seeds) func aOneWayCutIsNoticedAtBothEndsUntilItHeals(seed: UInt64) throws {
+    var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
+    mesh.run(seconds: 10)
+    mesh.blockedOneWay = [[0, 1]]
+    #expect(mesh.run(seconds: 12) { both($0, 0, 1, .unreachable) } != nil)
+    #expect(mesh.run(seconds: 60) { $0.nodes[0].paths?.health["n1"]?.isSilent != true } == nil)
+    mesh.blockedOneWay = []
+    #expect(mesh.run(seconds: 7) { both($0, 0, 1, .direct) } != nil)
+  }
+
+  @Test(arguments: seeds, [[0, 1], [0, 2], [1, 2]])
+  func anyTwoOfThreeManagersAreRelayedByTheThird(seed: UInt64, pair: [Int]) throws {
+    var mesh = try MeshSimulation([.open, .open, .open], relays: 3, seed: seed)
+    mesh.run(seconds: 10)
+    mesh.blocked = [Set(pair)]
+    #expect(mesh.run(seconds: 10) { both($0, pair[0], pair[1], .relayed) } != nil)
+    #expect(mesh.run(seconds: 30) { $0.status(pair[0], pair[1])?.path == .unreachable } == nil)
+    // The other two now look for it through each other.
+    mesh.nodes[pair[0]].isOn = false
+    mesh.run(seconds: 30)
+  }
+
+  @Test(arguments: seeds, [[1], [0, 1]]) func droppedProbesAreReportedAndKeepThePath(seed: UInt64, nodes: [Int]) throws {
+    var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
+    mesh.run(seconds: 10)
+    for node in nodes { mesh.nodes[node].dropsProbes = true }
+    mesh.run(seconds: 30)
+    #expect(mesh.run(seconds: 120) { !both($0, 0, 1, .direct) } == nil)
+    #expect(mesh.nodes[0].paths?.peersDroppingProbes(now: .microseconds(mesh.now)) == ["n1"])
+    mesh.nodes[1].isOn = false
+    #expect(mesh.run(seconds: 16) { $0.status(0, 1)?.path == .unreachable } != nil)
+  }
+
+  @Test(arguments: seeds) func pausesCostNoPath(seed: UInt64) throws {
+    var mesh = try MeshSimulation([.open, .open], relays: 1, seed: seed)
+    mesh.run(seconds: 10)
+    for _ in 0..<40 {
+      mesh.nodes[1].pausedUntil = mesh.now + .milliseconds(2800)
+      #expect(mesh.run(seconds: 5) { !both($0, 0, 1, .direct) } == nil)
+    }
+  }
+
+  @Test func aNodeDoesNotBlameAPeerForItsOwnPause() {
+    var path = PeerPath()
+    let reading = PeerPath.Reading(receivedBytes: 100)
+    for now in [Duration.zero, .seconds(20)] {
+      _ = path.tick(reading, PeerPath.Candidates(), interval: (.seconds(4), .seconds(1)), leads: false, now: now)
+      #expect(path.isConnected)
+    }
   }
 
   @Test(arguments: seeds) func everyPairConnectsAfterRandomFaults(seed: UInt64) throws {

@@ -19,16 +19,20 @@ struct MeshSimulation {
     var accepted: Set<Int> = []
     var initiation: (session: Int, at: VirtualTime)?
     var staged: [Payload] = []
+    /// Data is answered with a keepalive after 10 s, unless anything else is sent.
+    var keepaliveAt: VirtualTime?
   }
 
   indirect enum Payload {
     case echo(ProbePacket)
+    case keepalive
     /// A WireGuard packet between two addresses of a lane.
     case wrapped(Message, from: Int, to: Int, lane: Int)
 
     var size: Int {
       switch self {
       case .echo(let packet): max(packet.size, 60)
+      case .keepalive: 0
       case .wrapped(let message, _, _, _): message.size
       }
     }
@@ -38,7 +42,16 @@ struct MeshSimulation {
     case initiation(Int), response(Int)
     case data(Int, Payload)
 
-    var size: Int { if case .data(_, let payload) = self { payload.size + 60 } else { 150 } }
+    /// What the device counts: without the IP and UDP headers.
+    var countedSize: Int {
+      switch self {
+      case .initiation: 148
+      case .response: 92
+      case .data(_, let payload): min((payload.size + 15) / 16 * 16, max(payload.size, 1420)) + 32
+      }
+    }
+
+    var size: Int { countedSize + 28 }
   }
 
   struct Node {
@@ -47,6 +60,10 @@ struct MeshSimulation {
     var paths: MeshPaths?
     var tunnels: [Int: Tunnel] = [:]
     var isOn = true
+    /// Its firewall drops echo requests.
+    var dropsProbes = false
+    /// Nothing runs there until then, and packets wait.
+    var pausedUntil: VirtualTime = 0
     /// The endpoints that its NAT has seen it send to.
     var contacted: Set<HostPort> = []
     var nextTick: VirtualTime = 0
@@ -60,6 +77,8 @@ struct MeshSimulation {
   var nodes: [Node]
   /// Pairs between which the underlay drops everything.
   var blocked: Set<Set<Int>> = []
+  /// The same in one direction: from the first to the second.
+  var blockedOneWay: Set<[Int]> = []
   var uplinksDown: Set<Int> = []
   var largestPacket = 1500
   private(set) var now: VirtualTime = 0
@@ -107,6 +126,9 @@ struct MeshSimulation {
     while now < start + .seconds(seconds), let (time, event) = queue.next() {
       now = time
       switch event {
+      case .tick(let number) where now < nodes[number].pausedUntil: schedule(number, at: nodes[number].pausedUntil)
+      case .arrive(_, _, let to, _) where now < nodes[to].pausedUntil:
+        queue.schedule(event, at: nodes[to].pausedUntil + .milliseconds(1))
       case .tick(let number): if nodes[number].nextTick == time { tick(number) }
       case .arrive(let message, let from, let to, let source): receive(message, from: from, at: to, source: source)
       }
@@ -128,6 +150,10 @@ struct MeshSimulation {
   private mutating func tick(_ number: Int) {
     let readings = Dictionary(uniqueKeysWithValues: nodes[number].tunnels.map { (Self.id($0), $1.reading) })
     let clock = clock
+    for (other, tunnel) in nodes[number].tunnels.sorted(by: { $0.key < $1.key })
+    where nodes[number].isOn && now >= tunnel.keepaliveAt ?? .max {
+      send(.keepalive, from: number, to: other)
+    }
     if nodes[number].isOn { perform(nodes[number].paths?.tick(readings, now: clock) ?? [], on: number) }
     scheduleTick(number)
   }
@@ -148,6 +174,9 @@ struct MeshSimulation {
   private mutating func send(_ payload: Payload, from: Int, to: Int) {
     #expect(payload.size < 3000, "a packet is circling between relays")
     guard payload.size < 3000, let tunnel = nodes[from].tunnels[to] else { return }
+    if case .wrapped = payload, let plan = nodes[from].paths?.plan {
+      guard plan.carriesLanes(to: nodes[to].peer, at: tunnel.reading.endpoint) else { return }
+    }
     if let session = tunnel.session { return transmit(.data(session, payload), from: from, to: to) }
     nodes[from].tunnels[to]?.staged = tunnel.staged.suffix(16) + [payload]
     guard now - (tunnel.initiation?.at ?? .min / 2) >= .seconds(5) else { return }
@@ -158,7 +187,8 @@ struct MeshSimulation {
 
   private mutating func transmit(_ message: Message, from: Int, to: Int) {
     guard let endpoint = nodes[from].tunnels[to]?.reading.endpoint else { return }
-    nodes[from].tunnels[to]?.reading.sentBytes += UInt64(message.size)
+    nodes[from].tunnels[to]?.reading.sentBytes += UInt64(message.countedSize)
+    nodes[from].tunnels[to]?.keepaliveAt = nil
     if let host = IPv4Address(endpoint.host), let lane = ClusterRange.laneNumbers.first(where: { range.lane($0).contains(host) }) {
       return send(.wrapped(message, from: from, to: to, lane: lane), from: from, to: lane - 1)
     }
@@ -173,7 +203,7 @@ struct MeshSimulation {
       guard case .site(let site, let keepsPorts) = nodes[number].place else { return own(number) }
       return HostPort(host: "203.0.113.\(site)", port: 51820 + number + (keepsPorts ? 0 : 100 * (other + 1)))
     }
-    if blocked.contains([from, to]) { return nil }
+    if blocked.contains([from, to]) || blockedOneWay.contains([from, to]) { return nil }
     if nodes[from].place != .open, nodes[from].place == nodes[to].place { return endpoint == own(to) ? own(from) : nil }
     for case .site(let site, _) in [nodes[from].place, nodes[to].place] where uplinksDown.contains(site) { return nil }
     let (source, target) = (outside(from, towards: to), outside(to, towards: from))
@@ -192,7 +222,10 @@ struct MeshSimulation {
     default: return
     }
     tunnel.reading.endpoint = source
-    tunnel.reading.receivedBytes += UInt64(message.size)
+    tunnel.reading.receivedBytes += UInt64(message.countedSize)
+    if case .data(_, let payload) = message, payload.size > 0 {
+      tunnel.keepaliveAt = tunnel.keepaliveAt ?? now + .seconds(10)
+    }
     let staged = tunnel.session == nil ? [] : exchange(&tunnel.staged, with: [])
     nodes[number].tunnels[from] = tunnel
     if case .initiation(let session) = message { transmit(.response(session), from: number, to: from) }
@@ -202,11 +235,13 @@ struct MeshSimulation {
 
   private mutating func open(_ payload: Payload, from: Int, at number: Int) {
     switch payload {
+    case .keepalive: break
     case .wrapped(let message, let origin, let target, let lane):
       guard target == number else { return send(payload, from: number, to: target) }
       let address = range.address(of: nodes[origin].peer.firstBlock, inLane: lane)
       receive(message, from: origin, at: number, source: HostPort(host: address.description, port: 51820))
     case .echo(let packet):
+      if nodes[number].dropsProbes, !packet.isReply { return }
       var reply = packet
       reply.isReply = true
       if !packet.isReply { send(.echo(reply), from: number, to: from) }

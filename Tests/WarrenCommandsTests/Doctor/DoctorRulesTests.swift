@@ -64,6 +64,13 @@ import Testing
     Case("mesh", .warning, "ufw allow 51820/udp") {
       $0.meshFilters = [InputFilter(table: "ip filter", chain: "INPUT", isUFW: true, closedPorts: [51820])]
     },
+    Case("mesh", .warning, "nft insert rule inet own input ip saddr 10.72.0.0/13") { facts in
+      facts.network = NetworkReport()
+      facts.network?.port = 51820
+      facts.network?.range = "10.72.0.0/13"
+      facts.network?.isMember = true
+      facts.probeFilter = ProbeFilter(table: "inet own", chain: "input")
+    },
     Case("mesh", .warning, "open UDP 51821") { facts in
       facts.network = NetworkReport()
       facts.network?.port = 51821

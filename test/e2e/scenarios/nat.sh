@@ -42,7 +42,7 @@ echo "  -- a path that silently drops large packets"
 router 2 nft "add table ip narrow; add chain ip narrow drops { type filter hook prerouting priority -500; }; add rule ip narrow drops ip length gt 1400 drop"
 recovers() { downloads 3; }
 check "the large file passes again" eventually 40 recovers
-check "with a smaller MTU" eventually 20 has_path h2 h4 RELAYED '.mtu == 1220'
+check "with a smaller MTU" eventually 20 has_path h2 h4 RELAYED '.mtu == 1136'
 router 2 nft delete table ip narrow
 
 echo "  -- NATs that keep ports"

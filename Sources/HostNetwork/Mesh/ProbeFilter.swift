@@ -1,0 +1,31 @@
+/// A firewall chain of this machine that drops the mesh's probes, which are ICMP echo requests inside the tunnel.
+package struct ProbeFilter: Sendable, Hashable {
+  /// With the family: `ip filter`.
+  package var table: String
+  package var chain: String
+
+  package init(table: String, chain: String) {
+    self.table = table
+    self.chain = chain
+  }
+
+  package static func find(device: String, range: String) async -> ProbeFilter? {
+    await Ruleset.json().flatMap { parse($0, device: device, range: range) }
+  }
+
+  /// The first chain that drops by default, and reaches no rule that accepts ICMP, the device or the cluster's range.
+  static func parse(_ json: String, device: String, range: String) -> ProbeFilter? {
+    let admitted: Set<String> = ["icmp", device, String(range.prefix { $0 != "/" })]
+    func admits(_ value: Any) -> Bool {
+      if let list = value as? [Any] { return list.contains(where: admits) }
+      if let object = value as? Ruleset.Object { return object.values.contains(where: admits) }
+      guard let text = value as? String else { return false }
+      return admitted.contains(text) || text.hasSuffix("*") && device.hasPrefix(String(text.dropLast()))
+    }
+    let chain = Ruleset(json).chains(hook: "input").first { chain in
+      let accepting = (chain.reachedRules + chain.calledRules).filter { $0.contains { $0.keys.contains("accept") } }
+      return (chain.hasDropPolicy || chain.endsInDrop) && !admits(accepting)
+    }
+    return chain.map { ProbeFilter(table: "\($0.family) \($0.table)", chain: $0.name) }
+  }
+}
