@@ -61,4 +61,10 @@ echo 0 >"$log/clock"
 check "and signs another when its clock is set" eventually 30 signed 3
 fifth_is_ready() { equal "$(w h4 node list | awk '$1 == "w5" { print $3 }')" ready; }
 check "so that its worker comes back" eventually 30 fifth_is_ready
+
+ends TERM h2
+seconds=-172800
+launches h2 start
+check "a worker whose clock went back logs both times" \
+  eventually 30 grep "session.lost.*it is from .* and it is .* here" "$log/h2.log"
 fleet_down
