@@ -54,7 +54,10 @@ package actor ImageStore {
     if let copy, !copy.isPulled || reference.digest != nil || !mayPull { return copy }
     if copy == nil, digest.isEmpty, let shared = try await load(reference, fromPeer: fromPeer) { return shared }
     guard mayPull else {
-      throw WarrenError(.notFound, "no node that can be reached has the image \(reference), and its pull policy is never; use 'warren image load'")
+      throw WarrenError(
+        .notFound,
+        "no node that can be reached has the image \(reference) on record, and its pull policy is never; "
+          + "use 'warren image load', or build it again")
     }
     if reference.digest == nil, let digest = try? Digest(digest) {
       let pinned = reference.pinned(to: digest)
@@ -96,7 +99,9 @@ package actor ImageStore {
     registry.retry.attempts = 1
     do {
       return try await withDeadline(.seconds(3)) { [registry] in
-        try await RegistryClient.withClient(for: reference.registry, registry) { "\(try await $0.resolve(reference).descriptor.digest)" }
+        try await RegistryClient.withClient(for: reference.registry, registry) {
+          "\(try await $0.digest(of: reference))"
+        }
       }
     } catch {
       logger.warning("image.not-resolved", metadata: ["image": "\(reference)", "reason": "\(error)", "using": "this node's copy"])

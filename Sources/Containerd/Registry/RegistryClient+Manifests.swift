@@ -15,6 +15,26 @@ extension RegistryClient {
   /// Larger manifests are refused, as registries do themselves.
   package static let maximumManifest = 4 << 20
 
+  private static var manifestHeaders: HTTPHeaders {
+    let types = [MediaType.ociIndex, MediaType.ociManifest, MediaType.dockerIndex, MediaType.dockerManifest]
+    return ["Accept": types.joined(separator: ", ")]
+  }
+
+  /// Asks with HEAD, which Docker Hub does not count as a pull. A registry that refuses HEAD, or names no digest, is
+  /// asked with GET.
+  package func digest(of reference: ImageReference) async throws -> Digest {
+    let digest: Digest? = try await retrying {
+      do {
+        return try await get(
+          "manifests/\(reference.identifier)", of: reference.repository, subject: "image \(reference)",
+          capability: .resolve, headers: Self.manifestHeaders, method: .HEAD
+        ) { response, _ in try? Digest(response.headers.first(name: "Docker-Content-Digest") ?? "") }
+      } catch let failure as RegistryFailure where !failure.isTransient && !failure.isUnanswered { return nil }
+    }
+    if let digest { return digest }
+    return try await resolve(reference).descriptor.digest
+  }
+
   /// What a reference means now.
   package func resolve(_ reference: ImageReference) async throws -> FetchedManifest {
     try await manifest(reference.identifier, of: reference.repository, expected: reference.digest, subject: "image \(reference)")
@@ -27,8 +47,7 @@ extension RegistryClient {
   }
 
   private func manifest(_ identifier: String, of repository: String, expected: Digest?, subject: String) async throws -> FetchedManifest {
-    let types = [MediaType.ociIndex, MediaType.ociManifest, MediaType.dockerIndex, MediaType.dockerManifest]
-    let headers = HTTPHeaders([("Accept", types.joined(separator: ", "))])
+    let headers = Self.manifestHeaders
     return try await retrying {
       try await get("manifests/\(identifier)", of: repository, subject: subject, capability: expected == nil ? .resolve : .pull, headers: headers) {
         response, endpoint in

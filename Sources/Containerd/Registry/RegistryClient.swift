@@ -68,13 +68,13 @@ package struct RegistryClient: Sendable {
   /// Asks each server that has `capability`, in order, until `body` succeeds with one's answer.
   func get<R: Sendable>(
     _ resource: String, of repository: String, subject: String, capability: RegistryEndpoint.Capability, headers: HTTPHeaders,
-    _ body: (HTTPClientResponse, RegistryEndpoint) async throws -> R
+    method: HTTPMethod = .GET, _ body: (HTTPClientResponse, RegistryEndpoint) async throws -> R
   ) async throws -> R {
     let able = endpoints.filter { $0.capabilities.contains(capability) }
     var failures: [RegistryFailure] = []
     for endpoint in able {
       do {
-        let response = try await authorized(endpoint, resource, repository: repository, headers: headers)
+        let response = try await authorized(endpoint, method, resource, repository: repository, headers: headers)
         guard (200...299).contains(response.status.code) else {
           let text = try? await response.body.collect(upTo: 1 << 16)
           throw RegistryFailure.answered(
@@ -100,10 +100,11 @@ package struct RegistryClient: Sendable {
   }
 
   private func authorized(
-    _ endpoint: RegistryEndpoint, _ resource: String, repository: String, headers: HTTPHeaders
+    _ endpoint: RegistryEndpoint, _ method: HTTPMethod, _ resource: String, repository: String, headers: HTTPHeaders
   ) async throws -> HTTPClientResponse {
     var request = HTTPClientRequest(url: endpoint.url(repository: repository, resource))
     request.headers = headers
+    request.method = method
     // Twice for the registry, whose token may have expired, and twice for a server that it redirects to.
     var attempt = 0
     while true {

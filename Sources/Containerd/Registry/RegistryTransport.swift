@@ -23,6 +23,7 @@ struct RegistryTransport: Sendable {
     for _ in 0...5 {
       var request = keepsBody ? first : HTTPClientRequest(url: url)
       request.url = url
+      if first.method == .HEAD { request.method = .HEAD }
       request.headers = first.headers
       request.headers.replaceOrAdd(name: "User-Agent", value: "warren")
       request.headers.add(contentsOf: await sensitive(Self.origin(of: url)))

@@ -37,6 +37,24 @@ import Testing
     try await body(directory)
   }
 
+  @Test(arguments: [("answers", "HEAD"), ("redirects", "HEAD HEAD"), ("refuses", "HEAD GET"), ("omits", "HEAD GET")])
+  func checksATagWithHEAD(registry: String, methods: String) async throws {
+    let handler: FakeRegistry.Handler = { request, _ in
+      guard request.method == .HEAD else { return Self.served }
+      switch registry {
+      case "redirects" where request.path != "/moved": return .init(status: .found, headers: ["Location": "/moved"])
+      case "refuses": return .init(status: .methodNotAllowed)
+      case "omits": return .init()
+      default: return .init(headers: Self.served.headers)
+      }
+    }
+    try await FakeRegistry.with(handler) { server in
+      let digest = try await Self.client(for: server) { client, reference, _ in try await client.digest(of: reference) }
+      #expect(digest == Digest(of: Self.manifest))
+      #expect(server.requests.map(\.method.rawValue).joined(separator: " ") == methods)
+    }
+  }
+
   @Test func resolvesATag() async throws {
     try await FakeRegistry.with({ _, _ in Self.served }) { server in
       let fetched = try await Self.client(for: server) { client, reference, _ in try await client.resolve(reference) }

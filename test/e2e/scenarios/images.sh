@@ -40,6 +40,8 @@ warren service rollback web >/dev/null 2>&1
 check "a rollback returns to the first" runs_only "$one"
 warren service update web --force >/dev/null 2>&1
 check "--force resolves it again" runs_only "$two"
+check "with HEAD, which registries do not count" eventually 10 \
+  grep -q '"HEAD /v2/app/manifests/latest .*"warren"' "$MACHINE/registry/log"
 
 echo "  -- a registry that limits its rate"
 in_machine setsid python3 -c '
