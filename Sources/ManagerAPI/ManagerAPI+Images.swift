@@ -1,9 +1,11 @@
 import ClusterModel
 import ClusterSecurity
+import Containerd
 import FoundationEssentials
 package import GRPCCore
 import Manager
 import NIOConcurrencyHelpers
+import OCI
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -44,11 +46,27 @@ extension ManagerAPI {
     }
     let hasStacks = store.view.services.contains { $0.spec.stack != nil }
     let before = hasStacks ? try await context.whileConnected { try await node.operations.listImages() } : []
-    let images = try await context.whileConnected { try await node.operations.loadImages(archive) }
+    let images = try await context.whileConnected { try await load(archive, on: node.id, node.operations) }
     for image in images where before.contains(where: { $0.reference == image.reference && $0.digest != image.digest }) {
       try await store.update { try $0.noteLoad(of: image) }
     }
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
+  }
+
+  /// The records come from the archive as it passes, because a worker could report any name and digest.
+  private func load(
+    _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations
+  ) async throws -> [NodeImage] {
+    guard store.view.supports(.safeguards) else { return try await operations.loadImages(archive) }
+    let (images, records) = try await ArchiveInspector.inspect(archive, during: operations.loadImages)
+    guard images.count == records.count, records.allSatisfy({ images.contains(where: $0.matches) }) else {
+      throw WarrenError(
+        .dataLoss,
+        "node \(node) reports other images than the archive has; nothing was recorded; "
+          + "load it again, and examine that node if this repeats")
+    }
+    try await store.update { for record in records { try $0.record(record, on: node) } }
+    return images
   }
 
   package func pullImage(
@@ -60,6 +78,9 @@ extension ManagerAPI {
     let login = try view.registryLogin(for: request.reference).flatMap { try sealer.open($0.currentValue, in: view).login }
     try await context.whileConnected {
       for try await progress in try await node.operations.pullImage(request.reference, login: login) {
+        if let image = progress.image, store.view.images[Identifier(image.reference)] != nil {
+          try await store.update { try $0.forgetImages([image.reference], on: node.id) }
+        }
         if let digest = progress.image?.digest, !request.forServices.isEmpty {
           try await store.update {
             for name in request.forServices { try $0.notePull(of: request.reference, digest: digest, for: name) }
@@ -79,18 +100,17 @@ extension ManagerAPI {
       throw WarrenError(.permissionDenied, "a node may ask for the images of its own tasks only")
     }
     let target = try operations(on: id, for: "the image's destination")
-    let peers = view.nodes.filter { $0.id != id && $0.description.featureLevel >= .stacks }.map(\.id)
-    let found = await withTaskGroup(of: (node: NodeID, archive: AsyncThrowingStream<[UInt8], any Error>)?.self) { group in
-      for peer in peers {
-        guard let source = try? operations(on: peer, for: "") else { continue }
-        group.addTask { (try? await withDeadline(.seconds(3)) { try await source.exportImage(request.reference) }).map { (peer, $0) } }
-      }
-      defer { group.cancelAll() }
-      return await group.first { $0 != nil } ?? nil
+    guard let name = try? ImageReference(request.reference).description else { return }
+    let record = view.images[Identifier(name)]
+    var sources: [NodeID: any NodeOperations] = [:]
+    for node in view.imageSources(record, for: id) { sources[node] = try? operations(on: node, for: "") }
+    let copy = ImageCopy(name: name, record: record, sources: sources)
+    // A node turns to the registry after five seconds of silence, and a source may be on a slow link.
+    if record != nil, !sources.isEmpty { try await response.write(.init()) }
+    let isCopied = try await context.whileConnected {
+      try await copy.run(to: target) { source in try await response.write(.with { $0.sourceNodeID = source.rawValue }) }
     }
-    guard let found else { return }
-    try await response.write(.with { $0.sourceNodeID = found.node.rawValue })
-    _ = try await context.whileConnected { try await target.loadImages(found.archive) }
+    if isCopied, let record { try await store.update { try $0.noteCopy(of: record, to: id) } }
   }
 
   package func listImages(request: Warren_V1_ListImagesRequest, context: ServerContext) async throws -> Warren_V1_ListImagesResponse {
@@ -98,12 +118,22 @@ extension ManagerAPI {
     let images = try await context.whileConnected { try await node.operations.listImages() }.sorted {
       ($0.reference, $0.digest) < ($1.reference, $1.digest)
     }
-    return .with { $0.images = images.map { $0.wire(on: node.id) } }
+    let records = store.view.images
+    return .with {
+      $0.images = images.map { image in
+        var wire = image.wire(on: node.id)
+        if let record = records[Identifier(image.reference)], record.matches(image) {
+          wire.recordedAt = record.meta.createdAt.wire
+        }
+        return wire
+      }
+    }
   }
 
   package func pruneImages(request: Warren_V1_PruneImagesRequest, context: ServerContext) async throws -> Warren_V1_PruneImagesResponse {
     let node = try await imageNode(request.nodeID)
     let (references, freed) = try await context.whileConnected { try await node.operations.pruneImages() }
+    try await store.update { try $0.forgetImages(Set(references), on: node.id) }
     return .with {
       $0.references = references.sorted()
       $0.freedBytes = freed

@@ -16,7 +16,12 @@ struct ImageInventory {
 
   /// The image that the last build of a service has loaded.
   func lastBuild(of repository: String, deployed: Warren_V1_Service? = nil) -> String? {
-    var builds = images
+    var builds = images.filter { $0.reference.hasPrefix(repository + ":") }
+    // A worker can list any name and time. Only builds from before there were records depend on its word.
+    if builds.contains(where: \.hasRecordedAt) {
+      builds = builds.filter(\.hasRecordedAt)
+      for index in builds.indices { builds[index].createdAt = builds[index].recordedAt }
+    }
     // The deployed one may be on a node that is down, and must not give way to an older build.
     if let deployed, copies(of: deployed.spec.task.container.image).isEmpty {
       var image = Warren_V1_Image()

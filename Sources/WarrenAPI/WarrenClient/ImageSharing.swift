@@ -6,7 +6,8 @@ package import WarrenProto
 
 extension Warren_V1_WarrenAPI.ClientProtocol {
   /// Has the managers load an image on this node from another.
-  /// - Returns: false when no node has it, and when no manager says so soon: a site without managers must still pull.
+  /// - Returns: whether the image may be here now. False when no node has it, and when no manager answers soon: a
+  ///   site without managers must still pull.
   /// - Throws: when a copy has begun and failed.
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     let hasBegun = NIOLockedValueBox(false)

@@ -13,6 +13,9 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     var commands: [(task: TaskID, command: ExecCommand)] = []
   }
 
+  /// What it reports after any load.
+  static let image = TestImage(name: "docker.io/library/web:latest", layers: [[1]], command: ["web"])
+
   let state = NIOLockedValueBox(State())
 
   func setLog(of task: TaskID, _ lines: [LogLine]) { state.withLockedValue { $0.logs[task] = lines } }
@@ -69,7 +72,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
         $0.largestChunk = max($0.largestChunk, chunk.count)
       }
     }
-    return [NodeImage(reference: "docker.io/library/web:latest", digest: "sha256:1", sizeBytes: 5, createdAt: .epoch)]
+    let digest = Self.image.descriptor.digest.description
+    return [NodeImage(reference: Self.image.name, digest: digest, sizeBytes: 5, createdAt: .epoch)]
   }
 
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> {

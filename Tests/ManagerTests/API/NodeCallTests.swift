@@ -1,8 +1,10 @@
 import ClusterModel
+import ClusterStore
 import Foundation
 import GRPCCore
 import NIOConcurrencyHelpers
 import SwiftProtobuf
+import TestKit
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -77,15 +79,19 @@ import WarrenProto
     try await APIFixture.run { fixture in
       let client = fixture.client
       let chunk = Data(repeating: 7, count: 1 << 20)
+      let archive = Data(FakeNode.image.ociArchive())
       let loaded = try await client.stream { stub in
         try await stub.loadImage(requestProducer: { writer in
+          try await writer.write(.with { $0.chunk = archive })
           for _ in 0..<20 { try await writer.write(.with { $0.chunk = chunk }) }
           try await writer.write(.with { $0.chunk = Data("end".utf8) })
         })
       }
       #expect(loaded.images.map(\.reference) == ["docker.io/library/web:latest"])
       #expect(loaded.images.map(\.nodeID) == ["edge-1"])
-      #expect(fixture.node.state.withLockedValue { $0.loadedBytes } == 20 << 20 + 3)
+      let expectedBytes: Int = archive.count + 20 * chunk.count + 3
+      #expect(fixture.node.state.withLockedValue { $0.loadedBytes } == expectedBytes)
+      #expect(fixture.store.view.images.map(\.id.rawValue) == [FakeNode.image.name])
 
       let progress = try await client.stream { stub in
         try await stub.pullImage(.with { $0.reference = "nginx" }) { try await $0.messages.reduce(into: []) { $0.append($1) } }
@@ -101,6 +107,19 @@ import WarrenProto
       #expect(images.map(\.inUse) == [true, false])
       let pruned = try await client.call { try await $0.pruneImages(.init()) }
       #expect((pruned.references, pruned.freedBytes) == (["a:1", "b:1"], 42))
+    }
+  }
+
+  @Test func aDigestThatOnlyTheNodeReportsIsNotRecorded() async throws {
+    try await APIFixture.run { fixture in
+      let archive = Data(TestImage(name: FakeNode.image.name, layers: [[2]], command: ["web"]).ociArchive())
+      let error = await failure {
+        try await fixture.client.stream { stub in
+          _ = try await stub.loadImage(requestProducer: { try await $0.write(.with { $0.chunk = archive }) })
+        }
+      }
+      #expect(error?.message.contains("reports other images") == true)
+      #expect(fixture.store.view.images.isEmpty)
     }
   }
 

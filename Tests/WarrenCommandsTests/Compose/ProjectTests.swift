@@ -61,6 +61,18 @@ struct ProjectTests {
     #expect(inventory.lastBuild(of: "localhost/web", deployed: deployed) == "localhost/web:c")
   }
 
+  @Test func `The last build follows the records, not the names and times that workers list`() {
+    var inventory = ImageInventory()
+    for (time, tag) in ["new", "old", "unrecorded"].enumerated() {
+      var image = Warren_V1_Image()
+      image.reference = "localhost/web:\(tag)"
+      image.createdAt.seconds = Int64(100 + time)
+      if tag != "unrecorded" { image.recordedAt.seconds = Int64(10 - time) }
+      inventory.images.append(image)
+    }
+    #expect(inventory.lastBuild(of: "localhost/web") == "localhost/web:new")
+  }
+
   @Test func `down -v takes only the volumes that the file has and the stack owns`() throws {
     var choice = VolumeChoice(stack: "shop", takesAll: false)
     choice.add(try Documents().stack(text).services.map(\.spec))

@@ -8,6 +8,8 @@ import Subprocess
 enum Decompression: String, Sendable {
   case gzip, zstd
 
+  static let magicBytes = 4
+
   init?(magic: [UInt8]) {
     if magic.starts(with: [0x1f, 0x8b]) { self = .gzip } else if magic.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) { self = .zstd } else { return nil }
   }
@@ -21,7 +23,7 @@ enum Decompression: String, Sendable {
     _ archive: AsyncThrowingStream<[UInt8], any Error>, _ body: (any AsyncSequence<[UInt8], any Error> & Sendable) async throws -> R
   ) async throws -> R {
     var head: [UInt8] = []
-    while head.count < 4, let chunk = try await archive.first(where: { _ in true }) { head += chunk }
+    while head.count < magicBytes, let chunk = try await archive.first(where: { _ in true }) { head += chunk }
     guard !head.isEmpty else { throw TarReader.damaged("it is empty") }
     let whole = Resumed(head: head, rest: archive)
     guard let format = Decompression(magic: head) else { return try await body(whole) }

@@ -22,6 +22,26 @@ struct ImageArchive: Sendable {
     enum Source: Sendable {
       case descriptor(Descriptor)
       case docker(config: StoredFile, layers: [StoredFile])
+
+      /// `docker save` has no manifest of the kind registries know, so one is made, the same on every node.
+      func target() throws -> (descriptor: Descriptor, newManifest: [UInt8]?) {
+        switch self {
+        case .descriptor(let descriptor): return (descriptor, nil)
+        case .docker(let config, let layers):
+          let manifest = Manifest(
+            mediaType: MediaType.ociManifest,
+            config: Descriptor(mediaType: MediaType.ociConfig, digest: config.digest, size: config.size),
+            layers: layers.map {
+              let type = MediaType.ociLayer + ($0.compression?.layerSuffix ?? "")
+              return Descriptor(mediaType: type, digest: $0.digest, size: $0.size)
+            })
+          let encoder = JSONEncoder()
+          encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+          let bytes = Array(try encoder.encode(manifest))
+          let digest = Digest(of: bytes)
+          return (Descriptor(mediaType: MediaType.ociManifest, digest: digest, size: Int64(bytes.count)), bytes)
+        }
+      }
     }
 
     var name: ImageReference
@@ -29,14 +49,37 @@ struct ImageArchive: Sendable {
   }
 
   static let documents: Set<String> = ["index.json", "manifest.json", "oci-layout"]
+  static let blobDirectory = "blobs/sha256/"
 
   /// The small files in `documents`.
   var texts: [String: [UInt8]] = [:]
   var files: [String: StoredFile] = [:]
   var links: [String: String] = [:]
 
+  /// - Parameter store: consumes each file that is not one of `documents`.
+  init(
+    reading plain: any AsyncSequence<[UInt8], any Error> & Sendable,
+    store: (TarReader.Entry, TarReader) async throws -> StoredFile
+  ) async throws {
+    let reader = TarReader(plain)
+    while let entry = try await reader.next() {
+      switch entry.kind {
+      case .hardLink, .symbolicLink: links[entry.path] = entry.link
+      case .file where Self.documents.contains(entry.path):
+        texts[entry.path] = try await reader.readAll(limit: ContentStore.maximumDocument)
+      case .file where entry.size > 0: files[entry.path] = try await store(entry, reader)
+      default: break
+      }
+    }
+  }
+
+  static func digest(ofBlobAt path: String) -> Digest? {
+    path.hasPrefix(blobDirectory) ? try? Digest(hex: String(path.dropFirst(blobDirectory.count))) : nil
+  }
+
+  /// - Parameter platform: nil for the images of all platforms.
   /// - Throws: `WarrenError` if there is nothing to load, or something is missing.
-  func images(for platform: Platform) throws -> [Image] {
+  func images(for platform: Platform?) throws -> [Image] {
     let index = try texts["index.json"].map { try decode(Index.self, $0, "index.json") }
     let entries = try texts["manifest.json"].map { try decode([DockerEntry].self, $0, "manifest.json") }
     guard index != nil || entries != nil else {
@@ -54,13 +97,16 @@ struct ImageArchive: Sendable {
   }
 
   /// Entries of one name are the same image for several platforms.
-  private func ociImages(_ index: Index, _ platform: Platform) throws -> [Image] {
+  private func ociImages(_ index: Index, _ platform: Platform?) throws -> [Image] {
     var order: [ImageReference] = []
     var byName: [ImageReference: [Descriptor]] = [:]
     for entry in index.manifests {
       guard let name = try Self.name(of: entry) else { continue }
       if byName[name] == nil { order.append(name) }
       byName[name, default: []].append(entry)
+    }
+    guard let platform else {
+      return byName.flatMap { name, entries in entries.map { Image(name: name, source: .descriptor($0)) } }
     }
     return try order.map { name in
       let entries = byName[name] ?? []
@@ -72,7 +118,7 @@ struct ImageArchive: Sendable {
   }
 
   /// containerd's annotation has the whole name; OCI's has that, or only a tag, which says too little.
-  private static func name(of entry: Descriptor) throws -> ImageReference? {
+  static func name(of entry: Descriptor) throws -> ImageReference? {
     let annotations = entry.annotations ?? [:]
     let written =
       annotations["io.containerd.image.name"]

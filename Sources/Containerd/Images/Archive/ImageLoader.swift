@@ -1,5 +1,4 @@
 import ClusterModel
-import FoundationEssentials
 import NIOCore
 import OCI
 
@@ -12,11 +11,14 @@ struct ImageLoader: Sendable {
   /// - Returns: the names of the images, sorted.
   func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
     try await installer.leases.with(collect: true) { lease in
-      let stored = try await Decompression.read(archive) { try await store($0, lease: lease) }
+      let stored = try await Decompression.read(archive) { plain in
+        try await ImageArchive(reading: plain) { try await store($0, $1, lease: lease) }
+      }
       // All that can be wrong with any of them shows before the first one is named.
       var ready: [(name: String, target: Descriptor, parts: ImageInstaller.Parts)] = []
       for image in try stored.images(for: installer.platform) {
-        let target = try await target(of: image, lease: lease)
+        let (target, newManifest) = try image.source.target()
+        if let newManifest { try await content.store(newManifest, as: target, lease: lease) }
         ready.append(("\(image.name)", target, try await checkedParts(of: target, name: image.name)))
       }
       for image in ready {
@@ -26,28 +28,16 @@ struct ImageLoader: Sendable {
     }
   }
 
-  private func store(_ plain: any AsyncSequence<[UInt8], any Error> & Sendable, lease: String) async throws -> ImageArchive {
-    var archive = ImageArchive()
-    let reader = TarReader(plain)
-    while let entry = try await reader.next() {
-      switch entry.kind {
-      case .hardLink, .symbolicLink: archive.links[entry.path] = entry.link
-      case .file where ImageArchive.documents.contains(entry.path):
-        archive.texts[entry.path] = try await reader.readAll(limit: ContentStore.maximumDocument)
-      case .file where entry.size > 0:
-        archive.files[entry.path] = try await store(entry, reader, lease: lease)
-      default: break
-      }
-    }
-    return archive
-  }
-
   /// Streams one file into the content store. A blob of a layout is checked against the digest that is its name.
   private func store(_ entry: TarReader.Entry, _ reader: TarReader, lease: String) async throws -> ImageArchive.StoredFile {
-    let blobs = "blobs/sha256/"
-    let expected = entry.path.hasPrefix(blobs) ? try? Digest(hex: String(entry.path.dropFirst(blobs.count))) : nil
-    let first = try await reader.read() ?? ByteBuffer()
-    let compression = Decompression(magic: Array(first.readableBytesView.prefix(4)))
+    let expected = ImageArchive.digest(ofBlobAt: entry.path)
+    var head = try await reader.read() ?? ByteBuffer()
+    // The manifest's digest depends on the compression, and must not depend on where a chunk ends.
+    while head.readableBytes < Decompression.magicBytes, let more = try await reader.read() {
+      head.writeImmutableBuffer(more)
+    }
+    let first = head
+    let compression = Decompression(magic: Array(first.readableBytesView.prefix(Decompression.magicBytes)))
     let ref = "\(lease)-\(entry.path)"
     let ingest = Ingest(client: installer.client, ref: ref, total: entry.size, expected: expected, lease: lease)
     do {
@@ -71,23 +61,6 @@ struct ImageLoader: Sendable {
   private static func existing(_ error: WarrenError) -> Digest? {
     guard let start = error.message.firstRange(of: "sha256:") else { return nil }
     return try? Digest(hex: String(error.message[start.upperBound...].prefix(64)))
-  }
-
-  /// `docker save` has no manifest of the kind registries know: make it.
-  private func target(of image: ImageArchive.Image, lease: String) async throws -> Descriptor {
-    switch image.source {
-    case .descriptor(let descriptor): return descriptor
-    case .docker(let config, let layers):
-      let manifest = Manifest(
-        mediaType: MediaType.ociManifest, config: Descriptor(mediaType: MediaType.ociConfig, digest: config.digest, size: config.size),
-        layers: layers.map { Descriptor(mediaType: MediaType.ociLayer + ($0.compression?.layerSuffix ?? ""), digest: $0.digest, size: $0.size) })
-      let encoder = JSONEncoder()
-      encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-      let bytes = Array(try encoder.encode(manifest))
-      let descriptor = Descriptor(mediaType: MediaType.ociManifest, digest: Digest(of: bytes), size: Int64(bytes.count))
-      try await content.store(bytes, as: descriptor, lease: lease)
-      return descriptor
-    }
   }
 
   /// - Throws: `WarrenError` naming what the archive lacks.

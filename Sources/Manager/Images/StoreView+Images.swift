@@ -1,0 +1,16 @@
+package import ClusterModel
+package import ClusterStore
+
+extension StoreView {
+  /// The nodes that may be asked for a copy of an image.
+  ///
+  /// Without a record, as for an image that 0.2.0 has loaded, those are the managers: root on a manager is an
+  /// administrator. While an old manager prevents records, every node is a source, as it is when that manager leads.
+  package func imageSources(_ record: ImageRecord?, for destination: NodeID) -> [NodeID] {
+    let keepsRecords = supports(.safeguards)
+    return nodes.filter { node in
+      guard node.id != destination, node.description.featureLevel >= .stacks else { return false }
+      return record?.nodes.contains(node.id) ?? (node.memberID != 0 || !keepsRecords)
+    }.map(\.id)
+  }
+}

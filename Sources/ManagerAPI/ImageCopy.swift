@@ -1,0 +1,51 @@
+import ClusterModel
+import Containerd
+
+/// Copies a loaded image to a node from the first source that offers the recorded one.
+struct ImageCopy: Sendable {
+  private struct Offer: Sendable {
+    let node: NodeID
+    let archive: AsyncThrowingStream<[UInt8], any Error>
+  }
+
+  let name: String
+  let record: ImageRecord?
+  let sources: [NodeID: any NodeOperations]
+
+  /// Each attempt may transfer the whole image, and the fault may be the destination's.
+  private static let mostAttempts = 3
+
+  /// A copy that fails is repeated from another source, so that one node cannot withhold an image.
+  /// - Returns: false when no source offers it.
+  func run(to destination: any NodeOperations, onStart: (NodeID) async throws -> Void) async throws -> Bool {
+    var failed: Set<NodeID> = []
+    var failure: WarrenError?
+    while failed.count < Self.mostAttempts, let offer = await firstOffer(except: failed) {
+      try await onStart(offer.node)
+      do {
+        _ = try await destination.loadImages(offer.archive)
+        return true
+      } catch let error as WarrenError {
+        failed.insert(offer.node)
+        failure = WarrenError(error.code, "from \(offer.node): \(error.message)")
+      }
+    }
+    if let failure { throw failure }
+    return false
+  }
+
+  private func firstOffer(except failed: Set<NodeID>) async -> Offer? {
+    await withTaskGroup(of: Offer?.self) { group in
+      for (node, source) in sources where !failed.contains(node) {
+        group.addTask {
+          try? await withDeadline(.seconds(record == nil ? 3 : 20)) {
+            let archive = try await ImageRelay.archive(from: source.exportImage(name), of: name, matching: record)
+            return Offer(node: node, archive: archive)
+          }
+        }
+      }
+      defer { group.cancelAll() }
+      return await group.first { $0 != nil } ?? nil
+    }
+  }
+}
