@@ -79,7 +79,17 @@ package enum ClusterResolver {
         for id in removed { state.zone.set(id, to: nil) }
         for (id, service) in updated { state.zone.set(id, to: service) }
       }
-    case .serve(let container, let address): server.changeClients { $0[container] = sockets.map { .init(address: address, sockets: $0) } }
+    case .serve(let container, let address):
+      let own = server.state.withLock { $0.newForwarders.removeValue(forKey: container) }
+      server.changeClients { $0[container] = sockets.map { .init(address: address, sockets: $0, forwarder: own) } }
+    case .forward(let container, let servers):
+      guard let sockets else { return }
+      server.state.withLock { state in
+        let pools = state.newForwarders[container]?.pools ?? (udp: SocketPool(), tcp: SocketPool())
+        pools.udp.add(sockets.udp)
+        pools.tcp.add(sockets.tcp)
+        state.newForwarders[container] = Forwarder(chosen: servers, pools: pools)
+      }
     case .close(let container): server.changeClients { $0[container] = nil }
     case .handOver, .handedOver, .counts, nil: break
     }

@@ -17,6 +17,8 @@ struct DNSQuery {
     static let pointer: UInt16 = 12
     static let options: UInt16 = 41
     static let any: UInt16 = 255
+    /// The types that lead a client to a host: also CNAME, MX, AAAA, SVCB and HTTPS.
+    static let locatingHost: Set<UInt16> = [address, any, 5, 15, 28, 64, 65]
   }
 
   /// Fits every IPv6 path without fragments: https://www.dnsflagday.net/2020/

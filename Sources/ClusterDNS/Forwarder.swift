@@ -3,22 +3,41 @@ import FoundationEssentials
 import Glibc
 import Sockets
 
-/// Asks the node's DNS servers, from the node's own network. Each query gets a new socket, and so a random port.
+/// Asks the node's DNS servers from the node's network, or a container's own from its network. Each query has a random
+/// port.
 struct Forwarder {
-  /// Two silent servers still leave time for a reply within the 5 s that glibc and musl wait.
-  private static let timeoutSeconds = 2
+  /// As in Docker.
+  private static let timeoutSeconds = 4
+  /// After this the next server is asked too. Two silent servers then still leave time for a reply within the 5 s that
+  /// glibc and musl wait.
+  private static let headStartSeconds = 2
   /// SERVFAIL, NOTIMP and REFUSED: another server may do better.
   private static let failures: Set<UInt8> = [2, 4, 5]
 
   /// From `--dns`; none means the node's own.
   var chosen: [String] = []
+  /// Nil for the node's network.
+  var pools: (udp: SocketPool, tcp: SocketPool)?
 
   /// The first usable response; nil when there is none.
   func ask(_ query: DNSQuery, overTCP: Bool) -> [UInt8]? {
     let file = chosen.isEmpty ? try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8) : nil
-    for server in (chosen.isEmpty ? Self.servers(in: file ?? "") : chosen).prefix(3) {
-      guard let address = RawAddress(HostPort(host: server, port: 53)), let response = try? ask(address, query, overTCP: overTCP) else { continue }
-      if query.isAnswered(by: response), !Self.failures.contains(response[3] & 15) { return response }
+    let servers = (chosen.isEmpty ? Self.servers(in: file ?? "") : chosen).prefix(3)
+    let pool = overTCP ? pools?.tcp : pools?.udp
+    var pending: [Socket] = []
+    defer { for socket in pending { pool?.add(socket) } }
+    for (number, server) in servers.enumerated() {
+      // Queries that wait for a silent server must not hold all the sockets.
+      if let pool, pool.isEmpty, !pending.isEmpty { pool.add(pending.removeFirst()) }
+      if let socket = send(query, to: server, overTCP: overTCP, from: pool) { pending.append(socket) }
+      let isLast = number == servers.count - 1
+      while let index = Self.firstReadable(pending, within: isLast ? Self.timeoutSeconds : Self.headStartSeconds) {
+        let socket = pending.remove(at: index)
+        let response = try? overTCP ? socket.receiveFramed() : socket.receive(atMost: 1 << 16).bytes
+        pool?.add(socket)
+        if let response, query.isAnswered(by: response), !Self.failures.contains(response[3] & 15) { return response }
+        if !isLast { break }
+      }
     }
     return nil
   }
@@ -32,12 +51,28 @@ struct Forwarder {
     return servers.isEmpty ? ["127.0.0.1"] : servers
   }
 
-  private func ask(_ server: RawAddress, _ query: DNSQuery, overTCP: Bool) throws -> [UInt8] {
-    let socket = try Socket(server.family, overTCP ? .stream : .datagram)
+  private func send(_ query: DNSQuery, to server: String, overTCP: Bool, from pool: SocketPool?) -> Socket? {
+    guard let address = RawAddress(HostPort(host: server, port: 53)) else { return nil }
+    let socket =
+      if let pool { pool.take(withinSeconds: Self.timeoutSeconds) } else {
+        try? Socket(address.family, overTCP ? .stream : .datagram)
+      }
+    guard let socket else { return nil }
     socket.setTimeout(seconds: Self.timeoutSeconds)
-    try socket.connect(to: server)
-    try overTCP ? socket.send(framed: query.bytes) : socket.send(query.bytes)
-    return try overTCP ? socket.receiveFramed() : socket.receive(atMost: 1 << 16).bytes
+    do {
+      try socket.connect(to: address)
+      try overTCP ? socket.send(framed: query.bytes) : socket.send(query.bytes)
+      return socket
+    } catch {
+      pool?.add(socket)
+      return nil
+    }
+  }
+
+  private static func firstReadable(_ sockets: [Socket], within seconds: Int) -> Int? {
+    var sources = sockets.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
+    guard !sources.isEmpty, poll(&sources, nfds_t(sources.count), Int32(seconds * 1000)) > 0 else { return nil }
+    return sources.firstIndex { $0.revents != 0 }
   }
 }
 

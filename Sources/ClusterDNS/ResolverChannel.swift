@@ -11,8 +11,15 @@ package struct ResolverSockets: Sendable {
 
   init(udp: Socket, tcp: Socket) { (self.udp, self.tcp) = (udp, tcp) }
 
-  package init(in namespace: String) throws(SystemError) {
+  /// For queries to the container's own DNS servers.
+  package init(unboundIn namespace: String) throws(SystemError) {
     self.init(udp: try Socket(AF_INET, .datagram, in: namespace), tcp: try Socket(AF_INET, .stream, in: namespace))
+  }
+
+  package init(in namespace: String) throws(SystemError) {
+    try self.init(unboundIn: namespace)
+    // The default drops a burst after about 250 queries.
+    udp.set(SO_RCVBUFFORCE, to: Int32(1 << 20))
     tcp.set(SO_REUSEADDR, to: Int32(1))
     for socket in [udp, tcp] {
       try socket.bind(to: RawAddress(ClusterResolver.address, port: ClusterResolver.port))
@@ -33,6 +40,8 @@ package struct ResolverChannel: Sendable {
     /// With the container's sockets.
     case serve(container: String, address: IPv4Address)
     case close(container: String)
+    /// Before `serve`, for a container with DNS servers of its own. Each adds two unbound sockets to ask them from.
+    case forward(container: String, servers: [String])
     /// Asks for all sockets. The resolver ends when this connection does.
     case handOver
     case handedOver

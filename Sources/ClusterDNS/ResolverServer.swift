@@ -9,6 +9,8 @@ final class ResolverServer: Sendable {
   struct Client: Sendable {
     var address: IPv4Address
     var sockets: ResolverSockets
+    /// For DNS servers of its own.
+    var forwarder: Forwarder?
   }
 
   struct State {
@@ -16,12 +18,14 @@ final class ResolverServer: Sendable {
     var forwarder = Forwarder()
     /// By container.
     var clients: [String: Client] = [:]
+    /// Of containers that are not served yet.
+    var newForwarders: [String: Forwarder] = [:]
     var counts: [String: Int] = [:]
     var threads: [IPv4Address: Int] = [:]
   }
 
-  private static let threadsPerClient = 128
-  private static let threadsInAll = 1024
+  private static let threadsPerClient = 1024
+  private static let threadsInAll = 4096
   private static let idleSeconds = 10
 
   let state = Mutex(State())
@@ -53,7 +57,7 @@ final class ResolverServer: Sendable {
       for (number, client) in clients.enumerated() {
         if sources[2 * number].revents != 0 { answerDatagrams(of: client) }
         if sources[2 * number + 1].revents != 0, let connection = try? client.sockets.tcp.accept() {
-          _ = spawn(for: client.address) { self.converse(connection, with: client.address) }
+          _ = spawn(for: client.address) { self.converse(connection, with: client) }
         }
       }
     }
@@ -66,31 +70,37 @@ final class ResolverServer: Sendable {
     for _ in 0..<32 {
       guard let (bytes, sender) = try? socket.receive(atMost: 4096) else { return }
       guard let query = DNSQuery(bytes) else { continue }
-      if let reply = localReply(to: query, from: client.address, limit: query.udpLimit) {
+      if let reply = localReply(to: query, from: client, limit: query.udpLimit) {
         socket.send(reply, to: sender)
-      } else if !spawn(for: client.address, { socket.send(self.forward(query, overTCP: false), to: sender) }) {
-        socket.send(query.reply(.serverFailure), to: sender)
+        continue
       }
+      let isForwarded = spawn(for: client.address) {
+        socket.send(self.forward(query, of: client, overTCP: false), to: sender)
+      }
+      if !isForwarded { socket.send(query.reply(.serverFailure), to: sender) }
     }
   }
 
-  private func converse(_ connection: Socket, with client: IPv4Address) {
+  private func converse(_ connection: Socket, with client: Client) {
     connection.setTimeout(seconds: Self.idleSeconds)
     while let query = (try? connection.receiveFramed()).flatMap(DNSQuery.init) {
-      let reply = localReply(to: query, from: client, limit: Int(UInt16.max)) ?? forward(query, overTCP: true)
+      let reply =
+        localReply(to: query, from: client, limit: Int(UInt16.max)) ?? forward(query, of: client, overTCP: true)
       if (try? connection.send(framed: reply)) == nil { return }
     }
   }
 
   /// Nil for a query that is to be forwarded.
-  private func localReply(to query: DNSQuery, from client: IPv4Address, limit: Int) -> [UInt8]? {
+  private func localReply(to query: DNSQuery, from client: Client, limit: Int) -> [UInt8]? {
     state.withLock { state in
       let outcome: String
       let reply: [UInt8]
       if let problem = query.problem {
         (outcome, reply) = ("invalid", query.reply(problem))
       } else {
-        switch state.zone.answer(query.name, type: query.isInternetClass ? query.type : 0, from: client) {
+        let type = query.isInternetClass ? query.type : 0
+        let hasOwnServers = client.forwarder != nil
+        switch state.zone.answer(query.name, type: type, from: client.address, hasOwnServers: hasOwnServers) {
         case .records(let records): (outcome, reply) = ("answered", query.reply(.noError, records: records, limit: limit))
         case .noSuchName: (outcome, reply) = ("not_found", query.reply(.noSuchName))
         case .blocked: (outcome, reply) = ("blocked", query.reply(.serverFailure))
@@ -102,8 +112,8 @@ final class ResolverServer: Sendable {
     }
   }
 
-  private func forward(_ query: DNSQuery, overTCP: Bool) -> [UInt8] {
-    let response = state.withLock { $0.forwarder }.ask(query, overTCP: overTCP)
+  private func forward(_ query: DNSQuery, of client: Client, overTCP: Bool) -> [UInt8] {
+    let response = (client.forwarder ?? state.withLock { $0.forwarder }).ask(query, overTCP: overTCP)
     state.withLock { $0.counts[response == nil ? "failed" : "forwarded", default: 0] += 1 }
     return response ?? query.reply(.serverFailure)
   }

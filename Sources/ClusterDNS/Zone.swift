@@ -34,10 +34,13 @@ struct Zone {
     for key in service.map(Self.keys) ?? [] { index[key, default: []].insert(id) }
   }
 
-  func answer(_ name: String, type: UInt16, from address: IPv4Address) -> Answer {
+  /// - Parameter hasOwnServers: they are asked from the task's network, so the firewall decides what it may reach.
+  func answer(_ name: String, type: UInt16, from address: IPv4Address, hasOwnServers: Bool = false) -> Answer {
     let service = matches(.address(address)).first { $0.tasks.contains { $0.address == address } }
     let asker = service?.tasks.first { $0.address == address }
     let networks = asker?.networks ?? []
+    // A node that has lost its journal knows no task.
+    let mayForward = hasOwnServers || !(asker?.isInternal ?? (range != nil))
     if let address = Self.reversed(name), range?.contains(address) == true || owner(of: address, networks) != nil {
       guard let owner = owner(of: address, networks) else { return .noSuchName }
       let isWanted = type == DNSQuery.RecordType.pointer || type == DNSQuery.RecordType.any
@@ -50,6 +53,9 @@ struct Zone {
       let found = addresses(of: shortName, in: networks, for: asker, of: service)
         ?? addresses(ofQualified: shortName, for: asker, of: service)
     {
+      // An alias such as `example.com` replaces the name's addresses, not its zone: ACME clients look for its SOA.
+      let isDomain = !isOurs && name.contains(".") && index[.name(name)] != nil
+      if isDomain, mayForward, !DNSQuery.RecordType.locatingHost.contains(type) { return .forward }
       let isWanted = type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.any
       // A program that binds to a name takes the first address.
       let addresses = Set(found).shuffled().sorted { $0 == asker.ownAddress && $1 != asker.ownAddress }
@@ -57,8 +63,7 @@ struct Zone {
     }
     if isOurs { return .noSuchName }
     if name == ClusterResolver.domain { return .records([]) }
-    // A node that has lost its journal knows no task.
-    return asker?.isInternal ?? (range != nil) ? .blocked : .forward
+    return mayForward ? .forward : .blocked
   }
 
   /// Docker's `NAME.NETWORK`, for a stack's tasks.

@@ -12,7 +12,7 @@ package struct ZoneService: Hashable, Sendable, Codable {
     package var isBackend = false
     /// Of the tasks of one slot, the highest is the one that the slot's name means. 0 has no name.
     package var rank = 1
-    /// Its queries are not forwarded: it is in internal networks only, or asks servers of its own next.
+    /// Its queries never go to the node's servers: it is in internal networks only, or has servers of its own.
     package var isInternal = false
     package var isInStack = false
     /// What its own names mean to itself; nil for the same as to others.

@@ -55,6 +55,21 @@ import Testing
     #expect(ask("\(name).warren.internal", from: 6) == .noSuchName)
   }
 
+  /// NS, SOA, TXT and CAA.
+  @Test(arguments: [UInt16(2), 6, 16, 257]) mutating func anAliasDoesNotHideItsDomainsZone(type: UInt16) {
+    #expect(ask("api.example.com", type: type, from: 6) == .forward)
+    #expect(ask("api.example.com", type: 28, from: 6) == .records([]))
+    for name in ["app", "tasks.app", "api.example.com.warren.internal"] {
+      #expect(ask(name, type: type, from: 6) == .records([]))
+    }
+    zone.set("b", to: Self.service("blog", 104, in: [.init(name: "back", aliases: ["example.com"])], tasks: []))
+    #expect(ask("example.com", type: type, from: 5) == .records([]), "an internal task has no way out")
+  }
+
+  @Test func aTaskWithItsOwnServersIsForwarded() {
+    #expect(zone.answer("example.org", type: 1, from: Self.address(5), hasOwnServers: true) == .forward)
+  }
+
   @Test func reverseNames() {
     #expect(ask("4.1.72.10.in-addr.arpa", type: 12, from: 6) == .records([.pointer("app.2.warren.internal")]))
     #expect(ask("101.1.72.10.in-addr.arpa", type: 12, from: 2) == .records([.pointer("db.warren.internal")]))

@@ -28,7 +28,7 @@ package enum ResolverConfiguration {
     return (own + lines.filter { $0.first == "options" }).map { $0.joined(separator: " ") + "\n" }.joined()
   }
 
-  /// The cluster's resolver and domain stay first. It fails other names of such a task, which makes the C library ask the next server.
+  /// The cluster's domain stays first. Its resolver stays the only server, and forwards to the task's own.
   static func text(_ usual: String, with options: ContainerOptions) -> String {
     if options.dns.isEmpty, options.dnsSearch.isEmpty, options.dnsOptions.isEmpty { return usual }
     let lines = usual.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
@@ -36,7 +36,8 @@ package enum ResolverConfiguration {
       let found = lines.filter { $0.first == key }.flatMap { $0.dropFirst() }
       return own.isEmpty ? found : found.filter { $0 == kept } + own.filter { $0 != "." }
     }
-    let servers = values("nameserver", own: options.dns, keeping: "\(ClusterResolver.address)").map { ["nameserver", $0] }
+    let usesResolver = values("search", own: []).first == ClusterResolver.domain
+    let servers = values("nameserver", own: usesResolver ? [] : options.dns).map { ["nameserver", $0] }
     let others = [
       ["search"] + values("search", own: options.dnsSearch, keeping: ClusterResolver.domain),
       ["options"] + values("options", own: options.dnsOptions),

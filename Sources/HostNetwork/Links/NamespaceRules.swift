@@ -1,7 +1,6 @@
-import ClusterDNS
 package import ClusterModel
 
-/// The nftables rules inside the network namespace of a task that has fixed addresses or its own DNS servers.
+/// The nftables rules inside the network namespace of a task that has fixed addresses.
 package struct NamespaceRules {
   private let address: IPv4Address
   private let spec: TaskSpec
@@ -13,7 +12,7 @@ package struct NamespaceRules {
   }
 
   package func write(in namespace: String) async throws {
-    let chains = translation + queryFilter
+    let chains = translation
     if chains.isEmpty { return }
     let script = "table ip warren_task {\n\(chains)}\n"
     try await Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: script)
@@ -35,21 +34,6 @@ package struct NamespaceRules {
       }
       chain output { type nat hook output priority -90; ip daddr \(address) dnat to \(first); }
       chain postrouting { type nat hook postrouting priority 90; oifname "eth0" snat to \(address); }
-
-      """
-  }
-
-  /// Keeps queries for `NAME.warren.internal` from the task's own DNS servers. musl asks all servers at once and takes
-  /// the first answer, so a nearby server's denial could beat the cluster's resolver.
-  private var queryFilter: String {
-    if spec.container.options.dns.isEmpty { return "" }
-    let domain = ClusterResolver.domain.utf8.split(separator: UInt8(ascii: ".")).flatMap { [UInt8($0.count)] + $0 }
-    let pattern = domain.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    // One rule for each length of NAME, which follows the UDP header, the DNS header and its length byte.
-    let rules = (1...63).map { "@th,\((8 + 12 + 1 + $0) * 8),\(domain.count * 8) 0x\(pattern) drop; " }
-    return """
-      chain cluster_names { \(rules.joined())}
-      chain queries { type filter hook output priority 0; udp dport 53 jump cluster_names; }
 
       """
   }

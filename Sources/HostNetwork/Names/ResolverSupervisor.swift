@@ -10,12 +10,28 @@ import Sockets
 /// Both processes hold the sockets, so queries wait in them while either is replaced. A daemon that starts takes them
 /// from the resolver that it finds, and replaces that with one of its own version.
 package actor ResolverSupervisor {
+  package struct Container: Sendable {
+    let address: IPv4Address
+    let namespace: String
+    let servers: [String]
+
+    /// - Parameter servers: its own DNS servers.
+    package init(address: IPv4Address, namespace: String, servers: [String]) {
+      self.address = address
+      self.namespace = namespace
+      // The resolver must not ask itself.
+      self.servers = servers.filter { IPv4Address($0).map { $0 != ClusterResolver.address } ?? false }
+    }
+  }
+
   private struct Client {
     var address: IPv4Address
     var sockets: ResolverSockets
   }
 
   private static let timeoutSeconds = 5
+  /// How many queries a container can have open at its own servers. Further ones wait.
+  private static let upstreamSockets = 64
   /// Leads port 53 to the resolver's, without tracking a connection.
   private static let redirect =
     "add table ip warren\ndelete table ip warren\ntable ip warren { chain dns { type filter hook output priority -300; "
@@ -34,6 +50,7 @@ package actor ResolverSupervisor {
   private var zone: [String: ZoneService] = [:]
   /// By container.
   private var clients: [String: Client] = [:]
+  private var containers: [String: Container] = [:]
   private var channel: ResolverChannel?
   private var launch: Task<Void, any Error>?
   private var hasTakenOver = false
@@ -75,11 +92,12 @@ package actor ResolverSupervisor {
   }
 
   /// Serves exactly these containers, after a start of the daemon.
-  package func restore(_ containers: [String: (address: IPv4Address, namespace: String)]) async {
+  package func restore(_ containers: [String: Container]) async {
+    self.containers = containers
     do {
       try await start()
       keep(containers.keys.contains)
-      for (id, container) in containers where clients[id] == nil { try await attach(id, address: container.address, namespace: container.namespace) }
+      for (id, container) in containers where clients[id] == nil { try await attach(id, container) }
     } catch {
       logger.error("resolver.not-restored", metadata: ["error": "\(error)"])
       losses.continuation.yield()
@@ -87,20 +105,23 @@ package actor ResolverSupervisor {
   }
 
   /// Answers the container's queries from now on.
-  package func attach(_ container: String, address: IPv4Address, namespace: String) async throws {
+  package func attach(_ container: String, _ network: Container) async throws {
+    let namespace = network.namespace
     async let redirected = Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: Self.redirect)
     let sockets: ResolverSockets
     do { sockets = try ResolverSockets(in: namespace) } catch {
       throw WarrenError(.internalError, "could not open the DNS sockets of container \(container); \(error)")
     }
-    clients[container] = Client(address: address, sockets: sockets)
-    send(.serve(container: container, address: address), with: sockets)
+    containers[container] = network
+    clients[container] = Client(address: network.address, sockets: sockets)
+    serve(container)
     try await start()
     _ = try await redirected
   }
 
   /// Closes the sockets of all other containers. They would keep their network namespaces alive.
   package func keep(_ isKept: (String) -> Bool) {
+    containers = containers.filter { isKept($0.key) }
     for container in clients.keys where !isKept(container) {
       clients[container] = nil
       send(.close(container: container))
@@ -140,7 +161,21 @@ package actor ResolverSupervisor {
     // The zone first: a name that is not known yet would be denied.
     send(configuration)
     send(.services(updated: zone, removed: []))
-    for (id, client) in clients { send(.serve(container: id, address: client.address), with: client.sockets) }
+    for id in clients.keys { serve(id) }
+  }
+
+  /// A container's own servers are asked from its namespace: they may be on its loopback, or behind its VPN.
+  private func serve(_ id: String) {
+    guard channel != nil, let client = clients[id] else { return }
+    if let container = containers[id], !container.servers.isEmpty {
+      do {
+        for _ in 0..<Self.upstreamSockets {
+          let sockets = try ResolverSockets(unboundIn: container.namespace)
+          send(.forward(container: id, servers: container.servers), with: sockets)
+        }
+      } catch { logger.error("resolver.sockets-not-opened", metadata: ["container": "\(id)", "error": "\(error)"]) }
+    }
+    send(.serve(container: id, address: client.address), with: client.sockets)
   }
 
   /// - Returns: a connection to the new process. It is accepted once that runs, and ends if it does not.

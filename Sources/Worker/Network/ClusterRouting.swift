@@ -99,7 +99,12 @@ package actor ClusterRouting {
     }
     try await writeRules()
     // Without a view, a resolver that still runs knows more than a new one would.
-    if router.range != nil { await resolver.restore(addresses.reduce(into: [:]) { $0[$1.key] = ($1.value, network.namespacePath($1.key)) }) }
+    if router.range != nil {
+      let containers = addresses.map { id, address in
+        (id, resolverClient(id, at: address, of: running.first { $0.container.id == id }?.container.task))
+      }
+      await resolver.restore(Dictionary(uniqueKeysWithValues: containers))
+    }
     isRestored = true
     work.continuation.yield()
   }
@@ -113,7 +118,13 @@ package actor ClusterRouting {
     }
     attached[container.id] = address
     try await reconcile()
-    try await resolver.attach(container.id, address: address, namespace: network.namespacePath(container.id))
+    try await resolver.attach(container.id, resolverClient(container.id, at: address, of: container.task))
+  }
+
+  private func resolverClient(
+    _ id: String, at address: IPv4Address, of task: ClusterTask?
+  ) -> ResolverSupervisor.Container {
+    .init(address: address, namespace: network.namespacePath(id), servers: task?.spec.container.options.dns ?? [])
   }
 
   /// Lets go of every container for which the answer is false.

@@ -1,0 +1,27 @@
+import Foundation
+import Sockets
+import Synchronization
+
+/// Unconnected sockets in a container's network namespace, which the unprivileged resolver cannot make itself.
+final class SocketPool: Sendable {
+  private let free = Mutex<[Socket]>([])
+  private let available = DispatchSemaphore(value: 0)
+
+  var isEmpty: Bool { free.withLock { $0.isEmpty } }
+
+  func take(withinSeconds limit: Int) -> Socket? {
+    available.wait(timeout: .now() + .seconds(limit)) == .success ? free.withLock { $0.popLast() } : nil
+  }
+
+  /// Connecting to `AF_UNSPEC` disconnects a socket and frees its port, so the next query has a new one: connect(2).
+  func add(_ socket: Socket) {
+    try? socket.connect(to: RawAddress(bytes: [UInt8](repeating: 0, count: MemoryLayout<sockaddr>.size)))
+    // Neither a pending error nor a late response may reach the next query.
+    var scratch: Int32 = 0
+    var size = socklen_t(MemoryLayout<Int32>.size)
+    getsockopt(socket.descriptor, SOL_SOCKET, SO_ERROR, &scratch, &size)
+    while recv(socket.descriptor, &scratch, 1, Int32(MSG_DONTWAIT)) > 0 {}
+    free.withLock { $0.append(socket) }
+    available.signal()
+  }
+}
