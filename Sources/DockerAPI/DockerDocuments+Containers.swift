@@ -34,9 +34,15 @@ extension DockerDocuments {
       let state: [String: Any] = ["Status": status(of: task), "Running": isRunning(task), "StartedAt": task.status.since.rfc3339]
       let config: [String: Any] = [
         "Image": task.spec.container.image, "Labels": labels(of: task),
+        "Hostname": task.nodeID.map(task.hostname) ?? "",
         "ExposedPorts": Dictionary(ports.map { ("\($0.port)", [String: String]()) }) { $1 },
       ]
-      let settings: [String: Any] = ["Networks": endpoints(of: task, networks), "Ports": Dictionary(bindings) { $1 }]
+      // A proxy reads its own networks before it is ready.
+      var attached = endpoints(of: task, networks)
+      for network in task.spec.memberships.compactMap({ networks[$0.name] }) where attached[network.name] == nil {
+        attached[network.name] = ["NetworkID": network.id.rawValue, "IPAddress": ""]
+      }
+      let settings: [String: Any] = ["Networks": attached, "Ports": Dictionary(bindings) { $1 }]
       return [
         "Id": task.id.rawValue, "Name": "/" + task.containerName, "Created": task.meta.createdAt.rfc3339, "Image": task.spec.container.image,
         "RestartCount": task.status.attempt, "State": state, "Config": config, "HostConfig": hostConfig(of: task, networks),
@@ -53,7 +59,10 @@ extension DockerDocuments {
       before.filter { !running.contains($0.id) }.map { ($0, "die") }
       + after.filter { labels[$0.id] != $0.labels }.map { ($0, labels[$0.id] == nil ? "start" : "health_status: healthy") }
     return changes.map { container, action in
-      let attributes = ["type": ["container"], "event": [action, String(action.prefix { $0 != ":" })], "container": [container.id, container.name]]
+      let attributes = [
+        "type": ["container"], "event": [action, String(action.prefix { $0 != ":" })], "scope": ["local"],
+        "container": [container.id, container.name], "image": container.attributes["ancestor"] ?? [],
+      ]
       return DockerDocument(id: container.id, name: container.name, labels: container.labels, attributes: attributes) {
         let actor: [String: Any] = ["ID": container.id, "Attributes": container.labels.merging(["name": container.name]) { $1 }]
         return [

@@ -63,12 +63,22 @@ package struct DockerRoutes: Sendable {
       let showsAll = !["", "0", "false"].contains(query["all"]?.lowercased() ?? "") || filters.has("status")
       return try list(documents.containers(onlyRunning: !showsAll))
     case ("containers", 3) where parts[2] == "json":
-      if let task = catalog.task(TaskID(parts[1])) { return .json(documents.inspection(of: task).body()) }
+      if let task = task(named: parts[1], in: catalog) { return .json(documents.inspection(of: task).body()) }
       return one("container", among: catalog.tasks.map(documents.inspection))
     default:
       return .failure(
         status: 403, message: "Warren's Docker API shows only services, tasks, nodes, networks, containers and events; use the warren command")
     }
+  }
+
+  /// By id, name or host name. In Docker a container's host name is its short id, and programs find themselves by it.
+  private func task(named name: String, in catalog: Catalog) -> ClusterTask? {
+    let id = TaskID(String(name.split(separator: ".").last ?? ""))
+    if let task = catalog.task(id), name == id.rawValue || name == task.containerName { return task }
+    // Tasks can share a host name. A program asks as it starts, so it is the newest one on this node.
+    let live = catalog.tasks(withHostname: name).filter { !$0.status.state.isTerminal }
+    let local = live.filter { $0.nodeID == node }
+    return (local.isEmpty ? live : local).max { ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id) }
   }
 
   private func versionDocument(_ catalog: Catalog) -> [String: Any] {

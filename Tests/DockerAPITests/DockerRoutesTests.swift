@@ -104,4 +104,41 @@ import Testing
     #expect(value("/containers/t1/json", "Config.Labels.rule") == "new")
     #expect(before.labels(of: task)["com.docker.compose.service"] == "web")
   }
+
+  @Test func `Events pass the filters of caddy-docker-proxy`() throws {
+    let filters = try Filters(json: #"{"scope": ["swarm", "local"], "type": ["service", "container", "config"]}"#)
+    let events = DockerDocuments(catalog: catalog).events(since: DockerDocuments(catalog: Catalog()), at: .epoch)
+    #expect(events.filter(filters.matches).count == 1)
+  }
+
+  @Test(arguments: ["", "proxy.example.com"])
+  mutating func `A starting container finds its networks by its host name`(hostname: String) {
+    task.spec.container.hostname = hostname
+    task.status.state = .starting
+    let path = "/containers/\(task.hostname(on: "n1"))/json"
+    #expect(value(path, "NetworkSettings.Networks.proxy.NetworkID") == "w1")
+    #expect(value(path, "NetworkSettings.Networks.proxy.IPAddress") == "")
+    var twin = task
+    twin.id = "t2"
+    twin.nodeID = "n2"
+    var both = Catalog([.init(task), .init(twin)])
+    #expect((answer(path, in: both).body as? [String: Any])?["Id"] as? String == "t1")
+    _ = both.apply(Changes(updated: []), isComplete: true)
+    #expect(answer(path, in: both).status == 404)
+  }
+
+  @Test(arguments: ["t1", "shop_web.1.t1"]) func `An inspection does not read the whole catalog`(name: String) {
+    // The fastest of many runs does not depend on the machine's load.
+    func cost(in catalog: Catalog) -> Duration {
+      (0..<50).map { _ in ContinuousClock().measure { _ = answer("/containers/\(name)/json", in: catalog) } }.min()!
+    }
+    let others = (2...20_000).map { number in
+      var other = task
+      other.id = TaskID("t\(number)")
+      other.slot = number
+      return CatalogRecord(other)
+    }
+    let large = Catalog(Array(catalog.records.values) + others)
+    #expect(cost(in: large) < cost(in: catalog) * 5)
+  }
 }

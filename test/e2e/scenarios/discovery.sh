@@ -23,6 +23,7 @@ address=$(addresses web)
 
 check "it sees the task of the other node" sees_web
 check "with its image's port" equal "$(ask '/containers/json?filters=%7B%22label%22:%5B%22tier%22%5D%7D' | jq -c '[.[].Ports[].PrivatePort]')" '[80]'
+check "and itself by its host name" says '"Name":"/proxy.1.' ask /containers/proxy-1/json
 check "but not its environment" not grep -a hunter2 <(ask /services && on h2 sh -c 'cat /var/lib/warren/worker.sqlite*')
 check "a write is refused" says 'read-only' ask /services/create -d '{}'
 check "the other worker has no catalog" equal "$(catalog_rows h3)" 0
