@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# stage.sh BINARY PREFIX ROOT: writes the binary, its completions, its man page and the group under ROOT/PREFIX, and prints the unit.
+# stage.sh BINARY PREFIX ROOT: writes the binary, its completions, its man page, the examples and the group under
+# ROOT/PREFIX, and prints the unit.
 set -euo pipefail
 binary=$1 prefix=$2 tree=$3$2
 source_root=$(dirname "$0")/..
@@ -14,4 +15,7 @@ for shell in bash:bash-completion/completions/warren "zsh:zsh/$zsh/_warren" fish
 done
 "$source_root/scripts/manual.py" "$binary" | install -D -m 0644 /dev/stdin "$tree/share/man/man1/warren.1"
 install -D -m 0644 "$source_root/packaging/warren.sysusers" "$tree/lib/sysusers.d/warren.conf"
+for example in app traefik; do
+  install -D -m 0644 -t "$tree/share/warren/examples/$example" "$source_root/examples/$example/compose.yaml"
+done
 sed "s|@PREFIX@|$prefix|g" "$source_root/packaging/warren.service"
