@@ -32,7 +32,10 @@ enum SocketDiagnosis {
         "no manager runs here; there is no socket \(path); on a worker or elsewhere name a manager with --manager or --context, or start one with: warren cluster init"
       )
     case .forbidden:
-      WarrenError(.permissionDenied, "this user may not use the socket \(path); it is for root and the group warren; try again with sudo")
+      WarrenError(
+        .permissionDenied,
+        "this user may not use the socket \(path); it is for root and the group warren; try again with sudo, "
+          + "or join the group, which is equal to root: run 'sudo usermod -aG warren $USER' and log in again")
     case .silent:
       WarrenError(.unavailable, "no manager answers on \(path); it is starting, stopping or hung; look at its log, then try again", cause: cause)
     }
