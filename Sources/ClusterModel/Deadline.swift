@@ -1,5 +1,7 @@
 /// The time a piece of work had is over.
-package struct DeadlineExceeded: Error {}
+package struct DeadlineExceeded: Error {
+  package init() {}
+}
 
 /// Cancels the work when it takes longer; it must end soon then.
 /// - Throws: `DeadlineExceeded`, and what the work throws.
