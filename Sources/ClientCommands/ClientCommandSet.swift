@@ -5,6 +5,7 @@ package enum ClientCommandSet {
   package static var topLevel: [any ParsableCommand.Type] {
     [
       ComposeGroup.self,
+      StatusCommand.self, AlertCommand.self,
       StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
       VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,
       OperationCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,

@@ -44,6 +44,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   package let copier: VolumeCopier
   /// Nil for a manager that has no network.
   package var portProbing: PortProbing?
+  package var alertSender: AlertSender?
+  package var conditionReader: ConditionReader
 
   package init(
     store: ClusterStore, log: any ReplicatedLog, overview: @escaping @Sendable () -> RaftOverview = { .alone },
@@ -65,6 +67,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     self.activity = activity
     self.copier = copier ?? VolumeCopier { ($0 == identity.node ? localNode : nil) ?? workers.operations(on: $0) }
     self.newServiceID = newServiceID
+    conditionReader = ConditionReader(store: store, overview: overview)
   }
 
   /// Everything that was acknowledged anywhere before the call is in it, unless the caller does not ask for that.

@@ -93,6 +93,14 @@ struct RPCPolicy: Sendable {
     "DeleteSecret": RPCPolicy(.admins),
     "ListSecrets": RPCPolicy(.admins),
 
+    "GetStatus": RPCPolicy(.admins, .forwardedToLeader),
+    "AddAlert": RPCPolicy(.admins),
+    "ListAlerts": RPCPolicy(.admins),
+    // It must take the route of real alerts.
+    "TestAlert": RPCPolicy(.admins, .forwardedToLeader),
+    "DeleteAlert": RPCPolicy(.admins),
+    "SilenceAlerts": RPCPolicy(.admins),
+
     "CreateNetwork": RPCPolicy(.admins),
     "GetNetwork": RPCPolicy(.admins),
     "DeleteNetwork": RPCPolicy(.admins),

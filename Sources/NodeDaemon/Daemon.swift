@@ -49,11 +49,12 @@ package enum Daemon {
 
     // Started in this order, stopped in the opposite one: the log outlives whatever writes to it.
     var services = parts.foundation
-    if let worker { services.append(worker) }
+    if let worker { services += [worker, FaultWatch(role, worker: worker)] }
     if let address = metricsAddress {
       let disk = SelfCheck("disk") { try DiskRoom.check(configuration.dataDirectory) }
       var pages = ObservabilityPages(registry: registry, checks: parts.checks + [disk] + (worker?.healthChecks ?? []))
       if let worker { pages.usage = { await worker.operations.usage() } }
+      pages.conditions = parts.conditions
       services.append(
         ObservabilityServer(
           host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, ports: metrics,

@@ -30,6 +30,8 @@ struct RoleParts {
   /// Started before the worker, and stopped after it.
   var foundation: [any Service] = []
   var checks: [SelfCheck] = []
+  /// Nil on a worker.
+  var conditions: (@Sendable () -> [Condition])?
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?
   /// Started last, and stopped first.

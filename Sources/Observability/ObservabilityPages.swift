@@ -15,6 +15,8 @@ package struct ObservabilityPages: Sendable {
   var patience: Duration
   /// Read for each scrape, and not otherwise.
   package var usage: @Sendable () async -> [ResourceUsage] = { [] }
+  /// Nil on a worker.
+  package var conditions: (@Sendable () -> [Condition])?
 
   package init(registry: PrometheusRegistry, checks: [SelfCheck], patience: Duration = .seconds(2)) {
     self.registry = registry
@@ -27,8 +29,9 @@ package struct ObservabilityPages: Sendable {
     switch uri.prefix(while: { $0 != "?" }) {
     case "/metrics":
       let tasks = TaskMetrics.render(await usage())
-      return Answer(
-        status: .ok, contentType: PrometheusText.contentType, body: PrometheusText.render(registry.families) + ProcessMetrics.render() + tasks)
+      var body = PrometheusText.render(registry.families) + ProcessMetrics.render() + tasks
+      if let conditions { body += ConditionMetrics.render(conditions()) }
+      return Answer(status: .ok, contentType: PrometheusText.contentType, body: body)
     case "/live": return Answer(status: .ok, body: "ok\n")
     case "/ready": return await ready()
     case "/health": return await health()

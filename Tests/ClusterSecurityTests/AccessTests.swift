@@ -91,7 +91,7 @@ import Testing
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
     ]
-    let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole"]
+    let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole", "GetStatus", "TestAlert"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]
     let forwarded = Set(RPCPolicy.table.filter { $0.value.has(.forwardedToLeader) }.keys)
     #expect(forwarded == needSessions.union(needPeers).union(needActivity))

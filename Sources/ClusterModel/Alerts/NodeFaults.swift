@@ -7,6 +7,8 @@ package struct NodeFaults: Hashable, Sendable {
   /// Set only when that is soon.
   package var certificateExpiresAt: Timestamp?
   package var unreachablePeers: [NodeID] = []
+  /// Its own WireGuard device does not work.
+  package var isMeshDown = false
 
   package init() {}
 }

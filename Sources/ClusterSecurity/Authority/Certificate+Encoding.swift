@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Crypto
 import SwiftASN1
 package import X509
@@ -24,6 +24,9 @@ extension Certificate {
 
   /// In lower-case hexadecimal: what a certificate is revoked by.
   package var serialText: String { Hexadecimal.text(serialNumber.bytes) }
+
+  package var expiresAt: Timestamp { Timestamp(notValidAfter) }
+  package var validity: Duration { expiresAt - Timestamp(notValidBefore) }
 
   package var isSelfSigned: Bool { issuer == subject && publicKey.isValidSignature(signature, for: self) }
 }

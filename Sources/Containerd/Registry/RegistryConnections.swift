@@ -1,7 +1,6 @@
 import AsyncHTTPClient
 import ClusterModel
 import NIOConcurrencyHelpers
-import NIOCore
 
 /// The connections of one pull: direct ones, and those through each proxy that is needed.
 final class RegistryConnections: Sendable {
@@ -15,7 +14,7 @@ final class RegistryConnections: Sendable {
   func client(through proxy: ProxySettings.Proxy?) -> HTTPClient {
     clients.withLockedValue { clients in
       if let client = clients[proxy] { return client }
-      let client = Self.makeClient(proxy)
+      let client = HTTPClient.make(through: proxy)
       clients[proxy] = client
       return client
     }
@@ -24,18 +23,5 @@ final class RegistryConnections: Sendable {
   func shutdown() async {
     let all = clients.withLockedValue { Array($0.values) }
     for client in all { try? await client.shutdown() }
-  }
-
-  private static func makeClient(_ proxy: ProxySettings.Proxy?) -> HTTPClient {
-    var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
-    configuration.timeout = .init(connect: .seconds(10), read: .seconds(60))
-    configuration.connectionPool.retryConnectionEstablishment = false
-    configuration.decompression = .disabled
-    configuration.proxy = proxy.map { proxy in
-      .server(
-        host: proxy.host, port: proxy.port,
-        authorization: proxy.user.map { .basic(username: $0, password: proxy.password ?? "") })
-    }
-    return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
   }
 }

@@ -70,6 +70,8 @@ extension NodeAdmission {
       let authority = try Self.authority(in: transaction.view, keys)
       if authority.trust.isRotating { return }
       cluster.authority = try authority.rotated(now: now()).record(sealedWith: keys.shared(in: transaction.view))
+      // The rotation makes them all invalid.
+      cluster.contexts = []
       try transaction.put(cluster)
     }
   }

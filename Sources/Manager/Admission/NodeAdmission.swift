@@ -44,6 +44,7 @@ package struct NodeAdmission: Sendable {
         if grant.identity.role == .manager { try Self.checkAddresses(of: node, in: view) }
         var new = node
         (new.blocks, new.relayLane, new.description.underlay) = ([], nil, nil)
+        new.faults = nil
         (new.meta, new.keys, new.authority, new.availability, new.state) = (Meta(), grant.keys, authority.pin.text, .active, .down)
         new.keysSince = view.cluster?.restoration?.at
         new.message = "it has joined and was not heard of yet"
@@ -128,7 +129,10 @@ package struct NodeAdmission: Sendable {
       throw WarrenError(.invalidArgument, "a context cannot be valid so long or so short; it is from a minute to ten years; leave it out for 90 days")
     }
     let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .admin)
-    return Issued(chain: try authority.issue(identity, for: request.publicKey, now: now(), validity: validity), trust: authority.trust)
+    let chain = try authority.issue(identity, for: request.publicKey, now: now(), validity: validity)
+    // The record is only for a warning. An administrator needs a context most when the store cannot be written.
+    try? await store.update { try $0.record(context: request.node.rawValue, chain[0]) }
+    return Issued(chain: chain, trust: authority.trust)
   }
 
   /// Makes a certificate count no more.
@@ -145,7 +149,8 @@ package struct NodeAdmission: Sendable {
     let last = now() + AdminContext.longestValidity
     let entry = RevokedCertificate(serial: serial, subject: String(subject.prefix(200)), expiresAt: min(expiresAt ?? last, last))
     try await store.update { transaction in
-      guard let cluster = transaction.view.cluster else { throw Self.noAuthority }
+      guard var cluster = transaction.view.cluster else { throw Self.noAuthority }
+      cluster.contexts.removeAll { $0.serial == serial }
       try transaction.put(cluster.revoking(entry, now: now()))
     }
   }

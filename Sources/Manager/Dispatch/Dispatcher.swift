@@ -21,6 +21,7 @@ package actor Dispatcher {
   var sessions: [NodeID: WorkerSession] = [:] {
     didSet { if sessions.count != oldValue.count { sessionCount.record(sessions.count) } }
   }
+  var connectedNodes: Set<NodeID> { Set(sessions.keys) }
   /// Nodes whose worker is away.
   var absences: [NodeID: Absence] = [:]
   var reports = ReportQueue()
@@ -133,6 +134,13 @@ package actor Dispatcher {
       registered.meta = stored?.meta ?? Meta()
       if registered != stored { try transaction.put(registered) }
       for other in NodeRegistration.expected(with: stored, in: transaction.view) { try transaction.put(other) }
+    }
+    guard let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() else { return }
+    do {
+      try await store.update { try $0.record(faults, of: node.id) }
+    } catch let error as WarrenError where error.code == .resourceExhausted {
+      // The report of a full disk must not cost the worker its session.
+      logger.warning("node.faults-not-stored", metadata: ["node": "\(node.id)", "reason": "\(error)"])
     }
   }
 

@@ -17,11 +17,13 @@ package final class LeaderDuties: Service {
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
   package let activity = OperationActivity()
+  package let conditionReader: ConditionReader
+  package let alertSender: AlertSender
 
   /// - Parameter downAfter: how long a node may be silent before it counts as down.
   package init(
     store: ClusterStore, log: RaftMember, downAfter: Duration = .seconds(10), sealer: SecretSealer,
-    now: @escaping @Sendable () -> Timestamp, logger: Logger
+    alertTransport: any AlertTransport, now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
     self.store = store
     self.log = log
@@ -29,6 +31,8 @@ package final class LeaderDuties: Service {
     self.sealer = sealer
     self.now = now
     self.logger = logger
+    conditionReader = ConditionReader(store: store) { log.overview }
+    alertSender = AlertSender(sealer: sealer, transport: alertTransport)
   }
 
   /// Gives operations their way to the nodes. Call it before `run`.
@@ -78,11 +82,16 @@ package final class LeaderDuties: Service {
     let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
     let context = OperationContext(
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity)
+    let alerts = AlertLoop(
+      store: store, term: leadership.term, reader: conditionReader, sender: alertSender,
+      confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes },
+      logger: logger)
     current.withLockedValue { $0 = dispatcher }
     await withDiscardingTaskGroup { group in
       group.addTask { try? await dispatcher.run() }
       group.addTask { try? await loops.run() }
       group.addTask { await members.run() }
+      group.addTask { await alerts.run() }
       group.addTask { await stacks.run() }
       group.addTask { await credentials.run() }
       group.addTask { [store, logger] in

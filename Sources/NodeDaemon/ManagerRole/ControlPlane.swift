@@ -74,7 +74,7 @@ struct ControlPlane: Sendable {
       store: store, log: log,
       duties: LeaderDuties(
         store: store, log: log, downAfter: configuration.nodeDownAfter, sealer: SecretSealer(keys: membership.sealingKeys),
-        now: { .now }, logger: logger),
+        alertTransport: HTTPAlertTransport(), now: { .now }, logger: logger),
       book: book, transport: transport, credentials: credentials, announcement: announcement)
   }
 

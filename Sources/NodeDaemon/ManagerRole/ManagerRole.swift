@@ -72,6 +72,7 @@ struct ManagerRole: NodeRole {
     var parts = RoleParts(connect: { try await WarrenClient.connected(to: configuration.socket, $0) })
     parts.foundation = control.services + [managers, ClockGuard(log: log, now: { .now }, logger: logger)]
     parts.checks = [SelfCheck("store") { _ = try await log.readBarrier() }]
+    parts.conditions = { control.duties.conditionReader.conditions(in: store.view) }
     if let standing = listening.standing {
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)
       parts.renewal = CertificateRenewal(membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
@@ -85,6 +86,7 @@ struct ManagerRole: NodeRole {
         RaftCertificates(credentials: credentials, transport: transport, book: book, store: store, logger: logger))
     }
     if let relay { parts.serving.append(relay) }
+    if worker == nil { parts.serving.append(FaultWatch(self, store: store)) }
     parts.serving += [
       listening.server,
       AdminDockerAPI(
@@ -122,6 +124,8 @@ struct ManagerRole: NodeRole {
       common: CommonSettings(nodeDown: configuration.nodeDownAfter, raftProfile: configuration.raftProfile),
       activity: control.duties.activity)
     api.portProbing = .init(tls: ManagerTLS(credentials, now: { .now })) { await prober.unreached(of: $0) }
+    api.conditionReader = control.duties.conditionReader
+    api.alertSender = control.duties.alertSender
     control.duties.attach(to: api.copier)
     let forwarding = LeaderForwarding(
       store: store, log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })

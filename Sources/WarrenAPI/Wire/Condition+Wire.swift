@@ -66,6 +66,7 @@ extension NodeFaults {
   init(wire: Warren_V1_NodeFaults) {
     self.init()
     isDiskLow = wire.diskLow
+    isMeshDown = wire.meshDown
     if wire.hasCertificateExpiresAt { certificateExpiresAt = Timestamp(wire: wire.certificateExpiresAt) }
     unreachablePeers = wire.unreachablePeers.map { NodeID($0) }
   }
@@ -73,6 +74,7 @@ extension NodeFaults {
   var wire: Warren_V1_NodeFaults {
     .with {
       $0.diskLow = isDiskLow
+      $0.meshDown = isMeshDown
       if let certificateExpiresAt { $0.certificateExpiresAt = certificateExpiresAt.wire }
       $0.unreachablePeers = unreachablePeers.map(\.rawValue)
     }

@@ -612,6 +612,84 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "GetStatus" metadata.
+        package enum GetStatus: Sendable {
+            /// Request type for "GetStatus".
+            package typealias Input = Warren_V1_GetStatusRequest
+            /// Response type for "GetStatus".
+            package typealias Output = Warren_V1_GetStatusResponse
+            /// Descriptor for "GetStatus".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetStatus",
+                type: .unary
+            )
+        }
+        /// Namespace for "AddAlert" metadata.
+        package enum AddAlert: Sendable {
+            /// Request type for "AddAlert".
+            package typealias Input = Warren_V1_AddAlertRequest
+            /// Response type for "AddAlert".
+            package typealias Output = Warren_V1_AddAlertResponse
+            /// Descriptor for "AddAlert".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "AddAlert",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListAlerts" metadata.
+        package enum ListAlerts: Sendable {
+            /// Request type for "ListAlerts".
+            package typealias Input = Warren_V1_ListAlertsRequest
+            /// Response type for "ListAlerts".
+            package typealias Output = Warren_V1_ListAlertsResponse
+            /// Descriptor for "ListAlerts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListAlerts",
+                type: .unary
+            )
+        }
+        /// Namespace for "TestAlert" metadata.
+        package enum TestAlert: Sendable {
+            /// Request type for "TestAlert".
+            package typealias Input = Warren_V1_TestAlertRequest
+            /// Response type for "TestAlert".
+            package typealias Output = Warren_V1_TestAlertResponse
+            /// Descriptor for "TestAlert".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "TestAlert",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteAlert" metadata.
+        package enum DeleteAlert: Sendable {
+            /// Request type for "DeleteAlert".
+            package typealias Input = Warren_V1_DeleteAlertRequest
+            /// Response type for "DeleteAlert".
+            package typealias Output = Warren_V1_DeleteAlertResponse
+            /// Descriptor for "DeleteAlert".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DeleteAlert",
+                type: .unary
+            )
+        }
+        /// Namespace for "SilenceAlerts" metadata.
+        package enum SilenceAlerts: Sendable {
+            /// Request type for "SilenceAlerts".
+            package typealias Input = Warren_V1_SilenceAlertsRequest
+            /// Response type for "SilenceAlerts".
+            package typealias Output = Warren_V1_SilenceAlertsResponse
+            /// Descriptor for "SilenceAlerts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "SilenceAlerts",
+                type: .unary
+            )
+        }
         /// Namespace for "CreateNetwork" metadata.
         package enum CreateNetwork: Sendable {
             /// Request type for "CreateNetwork".
@@ -1036,6 +1114,12 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetSecretByName.descriptor,
             DeleteSecret.descriptor,
             ListSecrets.descriptor,
+            GetStatus.descriptor,
+            AddAlert.descriptor,
+            ListAlerts.descriptor,
+            TestAlert.descriptor,
+            DeleteAlert.descriptor,
+            SilenceAlerts.descriptor,
             CreateNetwork.descriptor,
             GetNetwork.descriptor,
             DeleteNetwork.descriptor,
@@ -1823,6 +1907,102 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ListSecretsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListSecretsResponse>
+
+        /// Handle the "GetStatus" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > What is wrong now.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetStatusRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetStatusResponse` messages.
+        func getStatus(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetStatusRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStatusResponse>
+
+        /// Handle the "AddAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Alerts. These need feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_AddAlertRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_AddAlertResponse` messages.
+        func addAlert(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_AddAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_AddAlertResponse>
+
+        /// Handle the "ListAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListAlertsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListAlertsResponse` messages.
+        func listAlerts(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListAlertsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAlertsResponse>
+
+        /// Handle the "TestAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The leader sends one message. The call fails unless the receiver takes it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_TestAlertRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_TestAlertResponse` messages.
+        func testAlert(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_TestAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_TestAlertResponse>
+
+        /// Handle the "DeleteAlert" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DeleteAlertRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DeleteAlertResponse` messages.
+        func deleteAlert(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteAlertResponse>
+
+        /// Handle the "SilenceAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_SilenceAlertsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_SilenceAlertsResponse` messages.
+        func silenceAlerts(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_SilenceAlertsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SilenceAlertsResponse>
 
         /// Handle the "CreateNetwork" method.
         ///
@@ -3012,6 +3192,102 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ListSecretsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListSecretsResponse>
+
+        /// Handle the "GetStatus" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > What is wrong now.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStatusRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetStatusResponse` message.
+        func getStatus(
+            request: GRPCCore.ServerRequest<Warren_V1_GetStatusRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStatusResponse>
+
+        /// Handle the "AddAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Alerts. These need feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_AddAlertResponse` message.
+        func addAlert(
+            request: GRPCCore.ServerRequest<Warren_V1_AddAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_AddAlertResponse>
+
+        /// Handle the "ListAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAlertsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListAlertsResponse` message.
+        func listAlerts(
+            request: GRPCCore.ServerRequest<Warren_V1_ListAlertsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAlertsResponse>
+
+        /// Handle the "TestAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The leader sends one message. The call fails unless the receiver takes it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_TestAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_TestAlertResponse` message.
+        func testAlert(
+            request: GRPCCore.ServerRequest<Warren_V1_TestAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_TestAlertResponse>
+
+        /// Handle the "DeleteAlert" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DeleteAlertResponse` message.
+        func deleteAlert(
+            request: GRPCCore.ServerRequest<Warren_V1_DeleteAlertRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteAlertResponse>
+
+        /// Handle the "SilenceAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SilenceAlertsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_SilenceAlertsResponse` message.
+        func silenceAlerts(
+            request: GRPCCore.ServerRequest<Warren_V1_SilenceAlertsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_SilenceAlertsResponse>
 
         /// Handle the "CreateNetwork" method.
         ///
@@ -4206,6 +4482,102 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ListSecretsResponse
 
+        /// Handle the "GetStatus" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > What is wrong now.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetStatusRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetStatusResponse` to respond with.
+        func getStatus(
+            request: Warren_V1_GetStatusRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetStatusResponse
+
+        /// Handle the "AddAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Alerts. These need feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_AddAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_AddAlertResponse` to respond with.
+        func addAlert(
+            request: Warren_V1_AddAlertRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_AddAlertResponse
+
+        /// Handle the "ListAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListAlertsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListAlertsResponse` to respond with.
+        func listAlerts(
+            request: Warren_V1_ListAlertsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListAlertsResponse
+
+        /// Handle the "TestAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The leader sends one message. The call fails unless the receiver takes it.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_TestAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_TestAlertResponse` to respond with.
+        func testAlert(
+            request: Warren_V1_TestAlertRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_TestAlertResponse
+
+        /// Handle the "DeleteAlert" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DeleteAlertRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DeleteAlertResponse` to respond with.
+        func deleteAlert(
+            request: Warren_V1_DeleteAlertRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DeleteAlertResponse
+
+        /// Handle the "SilenceAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_SilenceAlertsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_SilenceAlertsResponse` to respond with.
+        func silenceAlerts(
+            request: Warren_V1_SilenceAlertsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_SilenceAlertsResponse
+
         /// Handle the "CreateNetwork" method.
         ///
         /// > Source IDL Documentation:
@@ -5160,6 +5532,72 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetStatus.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStatusRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStatusResponse>(),
+            handler: { request, context in
+                try await self.getStatus(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.AddAlert.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AddAlertRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AddAlertResponse>(),
+            handler: { request, context in
+                try await self.addAlert(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListAlerts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListAlertsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListAlertsResponse>(),
+            handler: { request, context in
+                try await self.listAlerts(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.TestAlert.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_TestAlertRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_TestAlertResponse>(),
+            handler: { request, context in
+                try await self.testAlert(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DeleteAlert.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteAlertRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteAlertResponse>(),
+            handler: { request, context in
+                try await self.deleteAlert(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.SilenceAlerts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SilenceAlertsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SilenceAlertsResponse>(),
+            handler: { request, context in
+                try await self.silenceAlerts(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.CreateNetwork.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CreateNetworkRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CreateNetworkResponse>(),
@@ -5951,6 +6389,72 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListSecretsResponse> {
         let response = try await self.listSecrets(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getStatus(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetStatusRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStatusResponse> {
+        let response = try await self.getStatus(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func addAlert(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_AddAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_AddAlertResponse> {
+        let response = try await self.addAlert(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listAlerts(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListAlertsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAlertsResponse> {
+        let response = try await self.listAlerts(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func testAlert(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_TestAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_TestAlertResponse> {
+        let response = try await self.testAlert(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deleteAlert(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteAlertResponse> {
+        let response = try await self.deleteAlert(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func silenceAlerts(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_SilenceAlertsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_SilenceAlertsResponse> {
+        let response = try await self.silenceAlerts(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -6882,6 +7386,84 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListSecretsResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ListSecretsResponse>(
             message: try await self.listSecrets(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getStatus(
+        request: GRPCCore.ServerRequest<Warren_V1_GetStatusRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStatusResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetStatusResponse>(
+            message: try await self.getStatus(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func addAlert(
+        request: GRPCCore.ServerRequest<Warren_V1_AddAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_AddAlertResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_AddAlertResponse>(
+            message: try await self.addAlert(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listAlerts(
+        request: GRPCCore.ServerRequest<Warren_V1_ListAlertsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAlertsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListAlertsResponse>(
+            message: try await self.listAlerts(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func testAlert(
+        request: GRPCCore.ServerRequest<Warren_V1_TestAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_TestAlertResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_TestAlertResponse>(
+            message: try await self.testAlert(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deleteAlert(
+        request: GRPCCore.ServerRequest<Warren_V1_DeleteAlertRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteAlertResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DeleteAlertResponse>(
+            message: try await self.deleteAlert(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func silenceAlerts(
+        request: GRPCCore.ServerRequest<Warren_V1_SilenceAlertsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_SilenceAlertsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_SilenceAlertsResponse>(
+            message: try await self.silenceAlerts(
                 request: request.message,
                 context: context
             ),
@@ -8252,6 +8834,132 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListSecretsResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListSecretsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetStatus" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > What is wrong now.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStatusRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStatusRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStatusResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getStatus<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStatusRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStatusRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStatusResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStatusResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AddAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Alerts. These need feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AddAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_AddAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func addAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AddAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AddAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_AddAlertResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddAlertResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAlertsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListAlertsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListAlertsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listAlerts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListAlertsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListAlertsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListAlertsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAlertsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "TestAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The leader sends one message. The call fails unless the receiver takes it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_TestAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_TestAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_TestAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func testAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_TestAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_TestAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_TestAlertResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_TestAlertResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteAlert" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteAlertResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteAlertResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SilenceAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SilenceAlertsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_SilenceAlertsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SilenceAlertsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func silenceAlerts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_SilenceAlertsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SilenceAlertsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SilenceAlertsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SilenceAlertsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "CreateNetwork" method.
@@ -10297,6 +11005,198 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ListSecrets.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetStatus" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > What is wrong now.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStatusRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStatusRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStatusResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getStatus<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStatusRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStatusRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStatusResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStatusResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetStatus.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AddAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Alerts. These need feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AddAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_AddAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func addAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AddAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AddAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_AddAlertResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddAlertResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.AddAlert.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAlertsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListAlertsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListAlertsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listAlerts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListAlertsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListAlertsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListAlertsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAlertsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListAlerts.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "TestAlert" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The leader sends one message. The call fails unless the receiver takes it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_TestAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_TestAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_TestAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func testAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_TestAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_TestAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_TestAlertResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_TestAlertResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.TestAlert.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteAlert" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteAlertRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteAlertRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteAlertResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deleteAlert<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteAlertRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteAlertRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteAlertResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteAlertResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DeleteAlert.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "SilenceAlerts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_SilenceAlertsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_SilenceAlertsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_SilenceAlertsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func silenceAlerts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_SilenceAlertsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_SilenceAlertsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_SilenceAlertsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SilenceAlertsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.SilenceAlerts.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -12421,6 +13321,168 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListSecretsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListSecretsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetStatus" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > What is wrong now.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetStatusRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStatus<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetStatusRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStatusResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getStatus(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStatusRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStatusResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AddAlert" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Alerts. These need feature level 9.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_AddAlertRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func addAlert<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_AddAlertRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.addAlert(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AddAlertRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AddAlertResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAlerts" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListAlertsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAlerts<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListAlertsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAlertsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listAlerts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListAlertsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListAlertsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "TestAlert" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The leader sends one message. The call fails unless the receiver takes it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_TestAlertRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func testAlert<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_TestAlertRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_TestAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.testAlert(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_TestAlertRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_TestAlertResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteAlert" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DeleteAlertRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteAlert<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DeleteAlertRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteAlert(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteAlertRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteAlertResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SilenceAlerts" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_SilenceAlertsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func silenceAlerts<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_SilenceAlertsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SilenceAlertsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.silenceAlerts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_SilenceAlertsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_SilenceAlertsResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -14580,6 +15642,192 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.listSecrets(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetStatus" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > What is wrong now.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStatus<Result>(
+        _ message: Warren_V1_GetStatusRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStatusResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetStatusRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getStatus(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AddAlert" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Alerts. These need feature level 9.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func addAlert<Result>(
+        _ message: Warren_V1_AddAlertRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_AddAlertRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.addAlert(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAlerts" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAlerts<Result>(
+        _ message: Warren_V1_ListAlertsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAlertsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListAlertsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listAlerts(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "TestAlert" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The leader sends one message. The call fails unless the receiver takes it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func testAlert<Result>(
+        _ message: Warren_V1_TestAlertRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_TestAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_TestAlertRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.testAlert(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteAlert" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteAlert<Result>(
+        _ message: Warren_V1_DeleteAlertRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteAlertResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DeleteAlertRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteAlert(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SilenceAlerts" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func silenceAlerts<Result>(
+        _ message: Warren_V1_SilenceAlertsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_SilenceAlertsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_SilenceAlertsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.silenceAlerts(
             request: request,
             options: options,
             onResponse: handleResponse

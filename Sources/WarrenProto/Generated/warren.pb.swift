@@ -4946,6 +4946,9 @@ package nonisolated struct Warren_V1_NodeFaults: Sendable {
 
   package var unreachablePeers: [String] = []
 
+  /// its own WireGuard device does not work
+  package var meshDown: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -15419,7 +15422,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeFaults"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}disk_low\0\u{3}certificate_expires_at\0\u{3}unreachable_peers\0\u{3}mesh_down\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15430,6 +15433,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularBoolField(value: &self.diskLow) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._certificateExpiresAt) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.unreachablePeers) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.meshDown) }()
       default: break
       }
     }
@@ -15449,6 +15453,9 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if !self.unreachablePeers.isEmpty {
       try visitor.visitRepeatedStringField(value: self.unreachablePeers, fieldNumber: 3)
     }
+    if self.meshDown != false {
+      try visitor.visitSingularBoolField(value: self.meshDown, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -15456,6 +15463,7 @@ nonisolated extension Warren_V1_NodeFaults: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.diskLow != rhs.diskLow {return false}
     if lhs._certificateExpiresAt != rhs._certificateExpiresAt {return false}
     if lhs.unreachablePeers != rhs.unreachablePeers {return false}
+    if lhs.meshDown != rhs.meshDown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

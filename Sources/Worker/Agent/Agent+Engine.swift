@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Logging
 
 extension Agent {
@@ -11,6 +11,7 @@ extension Agent {
   var node: ClusterNode {
     var node = configuration.node
     node.diskPressure = diskPressure
+    node.faults = faults
     node.description = description
     switch engine {
     case .unknown: break
@@ -34,6 +35,11 @@ extension Agent {
   package func reportEngine() async {
     await lookAtEngine(within: Self.nextLook)
     description = await reconcilers.describe(configuration.node.description)
+    await tellNode()
+  }
+
+  package func report(_ faults: NodeFaults) async {
+    self.faults = faults
     await tellNode()
   }
 

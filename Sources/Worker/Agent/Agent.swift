@@ -47,6 +47,7 @@ package actor Agent {
   package var isConnected: Bool { hasRecovered && hasSession }
   var engine = EngineState.unknown
   var diskPressure = ""
+  var faults: NodeFaults?
   /// With what the reconcilers have added.
   var description: NodeDescription
   /// The machine is shutting down: no task is supervised any more.

@@ -1,7 +1,7 @@
 import Glibc
 
 /// The free space of a file system, and whether images should be removed from it.
-struct DiskSpace {
+package struct DiskSpace {
   var freeBytes: UInt64
   var totalBytes: UInt64
   var freeInodes: UInt64
@@ -9,13 +9,13 @@ struct DiskSpace {
   var totalInodes: UInt64
 
   /// Removal begins here.
-  var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
+  package var isLow: Bool { freeBytes < min(totalBytes / 100 * 15, 10 << 30) || freeInodes < totalInodes / 20 }
   /// Removal ends here, a little higher, so that the next pull does not start it again.
   var isAmple: Bool { freeBytes >= min(totalBytes / 5, 12 << 30) && freeInodes >= totalInodes / 10 }
 }
 
 extension DiskSpace {
-  init?(of path: String) {
+  package init?(of path: String) {
     var status = statvfs()
     guard statvfs(path, &status) == 0 else { return nil }
     self.init(

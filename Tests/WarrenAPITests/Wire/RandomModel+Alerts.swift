@@ -26,6 +26,7 @@ extension RandomModel {
   mutating func nodeFaults() -> NodeFaults {
     var value = NodeFaults()
     value.isDiskLow = bool()
+    value.isMeshDown = bool()
     value.certificateExpiresAt = optional { $0.time() }
     value.unreachablePeers = texts().map { NodeID($0) }
     return value

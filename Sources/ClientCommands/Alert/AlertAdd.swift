@@ -1,0 +1,72 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct AlertAdd: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "add", abstract: "Add a URL that is told when a condition begins and when it ends.",
+    discussion: example(
+      "warren alert add phone https://ntfy.example.com/warren --format ntfy",
+      "warren alert add shop - --format slack --stack shop --after 5m",
+      "warren alert add alive https://monitor.example.com/ping/1234 --heartbeat",
+      note: "The URL is stored sealed. Give - in its place to keep it out of the shell's history."))
+
+  enum Format: String, Choice {
+    case json, ntfy, slack, discord
+
+    var wire: Warren_V1_AlertFormat {
+      switch self {
+      case .json: .json
+      case .ntfy: .ntfy
+      case .slack: .slack
+      case .discord: .discord
+      }
+    }
+  }
+
+  @Argument(help: "Its name, with which each message begins.") var name: String
+  @Argument(help: "An http or https URL, or - to read it from standard input.") var url: String
+  @Option(help: "The format of the messages (default: json).") var format: Format?
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("How long a condition must last before it is sent (default: 1m).", valueName: "duration"),
+    transform: DurationText.parse)
+  var after: Duration?
+  @Option(help: ArgumentHelp("Send only the conditions that affect this stack.", valueName: "name")) var stack: String?
+  @Flag(help: "Send no conditions, but call the URL every minute while the cluster has a leader.") var heartbeat = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var output: OutputOptions
+
+  func validate() throws {
+    if heartbeat, format != nil || after != nil || stack != nil {
+      throw ValidationError("--heartbeat sends no conditions; leave out --format, --after and --stack")
+    }
+    if stack?.isEmpty == true { throw ValidationError("--stack names no stack; leave it out for all conditions") }
+  }
+
+  func run() async throws {
+    let request = try Warren_V1_AddAlertRequest.with {
+      $0.name = name
+      $0.url = try readURL()
+      $0.format = heartbeat ? .heartbeat : (format ?? .json).wire
+      if let after { $0.after = after.wire }
+      $0.stack = stack ?? ""
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    let alert = try await options.withClient { client in
+      try await client.call(needing: .safeguards) { try await $0.addAlert(request, options: options.callOptions) }.alert
+    }
+    let text = "✓ Alert added: \(name)\n  URL: \(alert.redactedURL)\n  Try it: warren alert test \(name)\n"
+    try output.print(alert, id: alert.id, text: text)
+  }
+
+  private func readURL() throws -> String {
+    guard url == "-" else { return url }
+    var text = String(decoding: try SecretInput.read("-", for: .secret), as: UTF8.self)
+    while text.last?.isWhitespace == true { text.removeLast() }
+    return text
+  }
+}

@@ -1,0 +1,54 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct StatusCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "status", abstract: "Show what is wrong in the cluster, and what to do next.",
+    discussion: example(
+      "warren status", "warren status --watch", "warren status -o json",
+      note: "The exit code is 0 when there is no condition, and 1 when there is one."))
+
+  @Flag(name: .shortAndLong, help: "Show every condition in full, even if that takes more than one screen.")
+  var all = false
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      var last: Warren_V1_GetStatusResponse?
+      try await watching.poll {
+        do {
+          let status = try await read(client)
+          last = status
+          if format.quiet, format.output == .table { return status.conditions.map { $0.id + "\n" }.joined() }
+          return try Output.render(status, text: StatusText.render(status, all: all), format: format.output)
+        } catch let error as WarrenError where last != nil && error.isOutage {
+          // A watch outlasts the restart of its manager.
+          let unknown = Warren_V1_GetStatusResponse.with { $0.healthy = false }
+          return try Output.render(unknown, text: "Status unknown: \(error.message)\n", format: format.output)
+        }
+      }
+      if last?.healthy != true { throw ExitCode.failure }
+    }
+  }
+
+  /// Without a quorum a manager answers only a stale read, in which it reports that as a condition.
+  private func read(_ client: WarrenClient) async throws -> Warren_V1_GetStatusResponse {
+    do { return try await client.status(options.callOptions) } catch let error as WarrenError where error.isOutage {
+      var local = options
+      local.stale = true
+      local.timeout = .seconds(5)
+      let status = try? await local.withClient(patience: .zero) { try await $0.status(local.callOptions) }
+      guard let status, status.conditions.contains(where: { $0.kind == "no-quorum" }) else { throw error }
+      return status
+    }
+  }
+}
+
+extension WarrenError {
+  fileprivate var isOutage: Bool { code == .unavailable || code == .deadlineExceeded }
+}

@@ -1,0 +1,42 @@
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// The output of `warren status`. It has times, not ages, so that `--watch` prints only real changes.
+enum StatusText {
+  /// These keep the conditions within 24 lines.
+  private static let mostInFull = 5
+  private static let mostInBrief = 10
+
+  static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
+    let size = "\(count(Int(status.nodes), "node")), \(count(Int(status.services), "service"))"
+    let total = status.conditions.count + Int(status.omitted)
+    var lines = [status.healthy ? "✓ Healthy: \(size)" : "✗ \(count(total, "condition")): \(size)"]
+    let shown = status.conditions.prefix(all ? total : mostInBrief)
+    let isFull = all || total <= mostInFull
+    let indent = String(repeating: " ", count: 10)
+    for condition in shown {
+      let severity = condition.severity == .critical ? "CRITICAL" : "WARNING "
+      lines.append("\(severity)  \(condition.summary)\(condition.silenced ? " (silenced)" : "")")
+      if isFull, !condition.detail.isEmpty { lines.append(indent + condition.detail) }
+      if isFull { lines.append("\(indent)Since: \(time(condition.since))") }
+      lines.append("\(indent)Next: \(condition.nextStep)")
+    }
+    if total > shown.count { lines.append("and \(total - shown.count) more") }
+    if !isFull { lines.append("For times and details: warren status --all") }
+    lines += status.silences.map { "Silenced: \(describe($0))" }
+    return lines.map { TextTable.singleLine($0) + "\n" }.joined()
+  }
+
+  static func describe(_ silence: Warren_V1_AlertSilence) -> String {
+    "\(ConditionSubject(wire: silence.subject)), until \(time(silence.until))"
+  }
+
+  private static func time(_ time: Google_Protobuf_Timestamp) -> String {
+    TimeText.rfc3339(Google_Protobuf_Timestamp(seconds: time.seconds))
+  }
+
+  private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
+}

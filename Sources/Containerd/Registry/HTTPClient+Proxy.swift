@@ -1,0 +1,18 @@
+package import AsyncHTTPClient
+import NIOCore
+
+extension HTTPClient {
+  /// It follows no redirects. The caller shuts it down.
+  package static func make(through proxy: ProxySettings.Proxy?) -> HTTPClient {
+    var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
+    configuration.timeout = .init(connect: .seconds(10), read: .seconds(60))
+    configuration.connectionPool.retryConnectionEstablishment = false
+    configuration.decompression = .disabled
+    configuration.proxy = proxy.map { proxy in
+      .server(
+        host: proxy.host, port: proxy.port,
+        authorization: proxy.user.map { .basic(username: $0, password: proxy.password ?? "") })
+    }
+    return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+  }
+}

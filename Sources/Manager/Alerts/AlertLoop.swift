@@ -1,0 +1,105 @@
+import ClusterModel
+import ClusterStore
+import Logging
+import NIOConcurrencyHelpers
+
+/// The leader's loop that follows the conditions and sends what each `AlertOutbox` has due. Every request has its own
+/// task, so a slow receiver delays nothing else.
+actor AlertLoop {
+  private let store: ClusterStore
+  private let term: UInt64?
+  private let reader: ConditionReader
+  private let sender: AlertSender
+  private let confirmQuorum: @Sendable () async throws -> Void
+  private let connected: @Sendable () async -> Set<NodeID>
+  private let logger: Logger
+
+  private var history = ConditionHistory()
+  private var outboxes: [AlertReceiver.ID: AlertOutbox] = [:]
+  private var busy: Set<AlertReceiver.ID> = []
+
+  /// - Parameters:
+  ///   - confirmQuorum: a read barrier.
+  ///   - connected: the workers that have a session.
+  init(
+    store: ClusterStore, term: UInt64?, reader: ConditionReader, sender: AlertSender,
+    confirmQuorum: @escaping @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<NodeID>,
+    logger: Logger
+  ) {
+    self.store = store
+    self.term = term
+    self.reader = reader
+    self.sender = sender
+    self.confirmQuorum = confirmQuorum
+    self.connected = connected
+    self.logger = logger
+  }
+
+  /// Until cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      var hasCaughtUp = false
+      while true {
+        // A pass reads every task, so a large cluster gets fewer passes.
+        let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
+        do { try await sender.clock.sleep(for: step) } catch { break }
+        // The view must have all that earlier leaders recorded as sent.
+        if !hasCaughtUp { hasCaughtUp = (try? await confirmQuorum()) != nil }
+        guard hasCaughtUp else { continue }
+        observe(after: step, connected: await connected())
+        for id in outboxes.keys where busy.insert(id).inserted { group.addTask { await self.serve(id) } }
+      }
+    }
+    reader.onsets.withLockedValue { $0 = [:] }
+  }
+
+  private func observe(after step: Duration, connected: Set<NodeID>) {
+    let view = store.view
+    let now = store.now()
+    history.observe(reader.conditions(in: view), after: step, now: now)
+    let onsets = history.entries.mapValues(\.since)
+    reader.onsets.withLockedValue { $0 = onsets }
+    let workers = view.nodes.filter { $0.state == .ready && $0.roles.contains(.worker) }
+    let unheard = Set(workers.map(\.id)).subtracting(connected)
+    outboxes = outboxes.filter { view.alertReceiver($0.key) != nil }
+    for receiver in view.alertReceivers {
+      outboxes[receiver.id, default: AlertOutbox(receiver)].advance(history, unheard: unheard, in: view, now: now)
+    }
+  }
+
+  private func serve(_ id: AlertReceiver.ID) async {
+    defer { busy.remove(id) }
+    await save(id)
+    guard let outbox = outboxes[id], let due = outbox.due(at: store.now()) else { return }
+    // A leader that was cut off must send nothing, least of all a heartbeat.
+    guard (try? await confirmQuorum()) != nil, !Task.isCancelled else { return }
+    let name = outbox.receiver.name
+    do {
+      let sent = try await sender.send(due, to: outbox.receiver, cluster: store.view.cluster?.id)
+      outboxes[id]?.delivered(sent)
+      if !sent.isEmpty { logger.info("alert.sent", metadata: ["alert": "\(name)", "conditions": "\(sent.count)"]) }
+    } catch {
+      if Task.isCancelled { return }
+      outboxes[id]?.failed(error, at: store.now())
+      logger.warning("alert.not-sent", metadata: ["alert": "\(name)", "reason": "\(error.reason)"])
+    }
+    await save(id)
+  }
+
+  /// The next pass tries again after a failure. Sending goes on meanwhile: a full disk is worth an alert.
+  private func save(_ id: AlertReceiver.ID) async {
+    guard let wanted = outboxes[id]?.receiver, let stored = store.view.alertReceiver(id),
+      wanted.notices != stored.notices || wanted.failure != stored.failure
+    else { return }
+    do {
+      try await store.update(in: term) { transaction in
+        guard var receiver = transaction.view.alertReceiver(id) else { return }
+        receiver.notices = wanted.notices
+        receiver.failure = wanted.failure
+        try transaction.put(receiver)
+      }
+    } catch {
+      logger.debug("alert.not-stored", metadata: ["alert": "\(wanted.name)", "reason": "\(error)"])
+    }
+  }
+}

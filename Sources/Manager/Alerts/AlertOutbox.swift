@@ -1,0 +1,118 @@
+import ClusterModel
+import ClusterStore
+
+/// The sending rules of one receiver: which messages are due, and when to try again. Pure.
+struct AlertOutbox {
+  /// They are all in one entry of the log. Further conditions wait until one has ended.
+  static let mostNotices = 100
+  private static let heartbeatInterval = Duration.seconds(60)
+  /// A condition flaps if it is due again this soon after its end. It is also the longest hold of a recovery.
+  private static let flapWindow = Duration.seconds(3600)
+  private static let longestRetryAfter = Duration.seconds(3600)
+
+  /// Its notices and its failure are ahead of the store's, so a leader with a full disk still sends each message once.
+  private(set) var receiver: AlertReceiver
+  /// By condition id. A new leader starts from zero.
+  private var absences: [String: Duration] = [:]
+  private var untilHeartbeat = Duration.zero
+
+  init(_ receiver: AlertReceiver) { self.receiver = receiver }
+
+  /// - Parameter unheard: workers that count as ready but have no session. What is stored about them may be outdated.
+  mutating func advance(_ history: ConditionHistory, unheard: Set<NodeID>, in view: StoreView, now: Timestamp) {
+    if receiver.format == .heartbeat {
+      untilHeartbeat -= history.step
+      return
+    }
+    let present = Set(history.current.map(\.id))
+    for (index, notice) in receiver.notices.enumerated() where notice.endedAt == nil {
+      let condition = notice.condition
+      let absence = (absences.removeValue(forKey: condition.id) ?? .zero) + history.step
+      if present.contains(condition.id) { continue }
+      if !unheard.isDisjoint(with: condition.nodes) || Conditions.isMasked(condition, in: view) { continue }
+      if absence < max(recoveryHold, notice.flapHold) {
+        absences[condition.id] = absence
+      } else {
+        receiver.notices[index].endedAt = now + absence * -1
+        receiver.notices[index].isDelivered = false
+      }
+    }
+    for condition in history.current where wants(condition) && unheard.isDisjoint(with: condition.nodes) {
+      guard let entry = history.entries[condition.id], entry.lasted >= receiver.after else { continue }
+      raise(condition, isCritical: entry.criticalFor >= max(receiver.after, recoveryHold), now: now)
+    }
+  }
+
+  /// - Returns: the notices to send now, none for a heartbeat; nil if no request is due.
+  func due(at now: Timestamp) -> [AlertNotice]? {
+    // Before `lastAt` the clock was set back.
+    if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
+    if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
+    let waiting = receiver.notices.filter { !$0.isDelivered }
+    return waiting.isEmpty ? nil : waiting
+  }
+
+  /// A notice that has changed while it was being sent stays due.
+  mutating func delivered(_ sent: [AlertNotice]) {
+    for (index, notice) in receiver.notices.enumerated() where sent.contains(notice) {
+      receiver.notices[index].isDelivered = true
+    }
+    receiver.failure = nil
+    untilHeartbeat = Self.heartbeatInterval
+  }
+
+  mutating func failed(_ error: DeliveryError, at now: Timestamp) {
+    var failure = receiver.failure ?? DeliveryFailure(since: now)
+    let longest = receiver.format == .heartbeat ? Self.heartbeatInterval : .seconds(300)
+    let backoff = min(.seconds(2 << min(failure.count, 10)), longest)
+    failure.count += 1
+    failure.lastAt = now
+    failure.retryAt = now + max(backoff, min(error.retryAfter, Self.longestRetryAfter))
+    failure.reason = error.reason
+    receiver.failure = failure
+  }
+
+  private var recoveryHold: Duration { min(max(receiver.after, .seconds(6)), .seconds(60)) }
+
+  private func wants(_ condition: Condition) -> Bool {
+    !condition.isSilenced && condition.subject != .alert(receiver.name)
+      && (receiver.stack.isEmpty || condition.stacks.contains(receiver.stack))
+  }
+
+  private mutating func raise(_ condition: Condition, isCritical: Bool, now: Timestamp) {
+    var notice = AlertNotice(condition.withoutDetails)
+    guard let index = receiver.notices.firstIndex(where: { $0.condition.id == condition.id }) else {
+      return add(notice, now: now)
+    }
+    let last = receiver.notices[index]
+    if let endedAt = last.endedAt {
+      let gap = now - endedAt
+      if gap < Self.flapWindow { notice.flapHold = min(max(.seconds(300), gap * 4), Self.flapWindow) }
+    } else {
+      guard isCritical, last.condition.severity == .warning else { return }
+      notice.flapHold = last.flapHold
+    }
+    receiver.notices[index] = notice
+  }
+
+  /// Old notices are dropped only here, so that a cluster at rest writes nothing.
+  private mutating func add(_ notice: AlertNotice, now: Timestamp) {
+    let isFull = receiver.notices.count >= Self.mostNotices
+    receiver.notices.removeAll { old in
+      guard old.isDelivered, let endedAt = old.endedAt else { return false }
+      return isFull || now - endedAt >= Self.flapWindow
+    }
+    if receiver.notices.count < Self.mostNotices { receiver.notices.append(notice) }
+  }
+}
+
+extension Condition {
+  fileprivate var withoutDetails: Condition {
+    var condition = self
+    condition.detail = ""
+    condition.nodes = Array(nodes.prefix(16))
+    condition.services = Array(services.prefix(16))
+    condition.stacks = Array(stacks.prefix(16))
+    return condition
+  }
+}

@@ -1,0 +1,39 @@
+import ClusterModel
+import FoundationEssentials
+
+/// A receiver's URL. It is a credential, so its description and its errors leave out most of it.
+package struct AlertURL: Sendable, CustomStringConvertible {
+  /// Without the user and the password.
+  package let target: String
+  /// The value of the `Authorization` header, if the URL has a user or a password.
+  package let authorization: String?
+  package let description: String
+
+  /// - Throws: `invalidArgument`.
+  package init(_ text: String) throws {
+    func invalid(_ reason: String) -> WarrenError {
+      .invalid("the URL of the alert is not valid", reason, "give one like https://HOST/PATH")
+    }
+    guard text.utf8.count <= 2048 else { throw invalid("it has more than 2048 bytes") }
+    guard text.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+      throw invalid("it has a space or another character that must be percent-encoded")
+    }
+    guard var parts = URLComponents(string: text), let scheme = parts.scheme?.lowercased(),
+      ["http", "https"].contains(scheme), let host = parts.encodedHost, !host.isEmpty
+    else { throw invalid("it does not begin with http:// or https:// and a host") }
+    guard parts.rangeOfPort == nil || (1...65_535).contains(parts.port ?? 0) else {
+      throw invalid("its port is not from 1 to 65535")
+    }
+    let login = "\(parts.user ?? ""):\(parts.password ?? "")"
+    authorization = login == ":" ? nil : "Basic " + Data(login.utf8).base64EncodedString()
+    parts.scheme = scheme
+    parts.user = nil
+    parts.password = nil
+    guard let target = parts.string else { throw invalid("it cannot be parsed") }
+    self.target = target
+    // Without a path, the secret can only be in the host name.
+    let authority = host + (parts.port.map { ":\($0)" } ?? "")
+    let isBare = parts.path.count <= 1 && parts.query == nil
+    description = isBare ? "\(scheme)://***\(authority.drop { $0 != "." })" : "\(scheme)://\(authority)/***"
+  }
+}

@@ -1,0 +1,43 @@
+import ClusterModel
+
+/// How long each condition has lasted. It counts the leader's ticks, so setting the clock changes no delay. Pure.
+struct ConditionHistory {
+  struct Entry {
+    let since: Timestamp
+    var lasted: Duration
+    var criticalFor = Duration.zero
+    var absentFor = Duration.zero
+  }
+
+  /// A shorter break does not restart a receiver's delay.
+  private static let longestBreak = Duration.seconds(10)
+
+  private(set) var current: [Condition] = []
+  private(set) var entries: [String: Entry] = [:]
+  /// Between the last two observations.
+  private(set) var step = Duration.zero
+  private var isFirst = true
+
+  mutating func observe(_ conditions: [Condition], after step: Duration, now: Timestamp) {
+    var next: [String: Entry] = [:]
+    for condition in conditions {
+      guard var entry = entries[condition.id] else {
+        // The time under earlier leaders counts, or frequent elections would hold an alert back for ever.
+        next[condition.id] = Entry(since: condition.since, lasted: isFirst ? now - condition.since : .zero)
+        continue
+      }
+      entry.lasted += step
+      entry.criticalFor = condition.severity == .critical ? entry.criticalFor + step : .zero
+      entry.absentFor = .zero
+      next[condition.id] = entry
+    }
+    for (id, var entry) in entries where next[id] == nil {
+      entry.absentFor += step
+      if entry.absentFor <= Self.longestBreak { next[id] = entry }
+    }
+    entries = next
+    current = conditions
+    self.step = step
+    isFirst = false
+  }
+}

@@ -1,0 +1,77 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+
+extension StoreTransaction {
+  private static let mostReceivers = 32
+  private static let mostSilences = 200
+
+  /// Validates the receiver, and stores it with its URL sealed.
+  package mutating func add(_ receiver: AlertReceiver, url: String, sealer: SecretSealer) throws {
+    // Without the name: it may be the URL, given in the wrong place.
+    if let reason = receiver.name.whyNotDNSLabel {
+      throw WarrenError.invalid("the name of the alert is not valid", reason, "use letters, digits and hyphens")
+    }
+    let refusal = "alert \(receiver.name) was not added"
+    guard receiver.after >= .zero, receiver.after <= .seconds(86_400) else {
+      throw WarrenError.invalid(refusal, "its delay is out of range", "use 0s to 24h")
+    }
+    if !receiver.stack.isEmpty, view.services(ofStack: receiver.stack).isEmpty {
+      throw WarrenError(.notFound, "\(refusal); there is no stack \(receiver.stack.quoted); see 'warren stack list'")
+    }
+    guard view.alertReceivers.count < Self.mostReceivers else {
+      throw WarrenError(.resourceExhausted, "\(refusal); the limit is \(Self.mostReceivers) alerts; delete one")
+    }
+    var receiver = receiver
+    receiver.redactedURL = try AlertURL(url).description
+    receiver.sealedURL = try sealer.keys().shared(in: view).seal(Array(url.utf8), for: .alertURL(receiver.id))
+    try put(receiver)
+  }
+
+  /// Replaces the target's silence. Expired ones are dropped only here, so that a cluster at rest writes nothing.
+  /// - Parameter duration: zero ends it.
+  package mutating func silence(_ target: String, for duration: Duration, now: Timestamp) throws -> AlertSilence {
+    guard duration >= .zero, duration <= .seconds(30 * 86_400) else {
+      throw WarrenError.invalid("nothing was silenced", "the duration is out of range", "use 0s to 30d")
+    }
+    let silence = AlertSilence(try view.findSilenceSubject(target, now: now), until: now + duration)
+    try raiseFeatureLevel(to: .safeguards)
+    guard var cluster = view.cluster else { throw NodeAdmission.noAuthority }
+    cluster.silences = view.silences(at: now).filter { $0.subject != silence.subject }
+    if duration > .zero { cluster.silences.append(silence) }
+    guard cluster.silences.count <= Self.mostSilences else {
+      throw WarrenError(
+        .resourceExhausted, "nothing was silenced; the limit is \(Self.mostSilences) silences; silence a whole stack")
+    }
+    try put(cluster)
+    return silence
+  }
+}
+
+extension StoreView {
+  package func silences(at now: Timestamp) -> [AlertSilence] { cluster?.silences.filter { $0.until > now } ?? [] }
+
+  /// By name or id.
+  package func findAlertReceiver(_ name: String) throws(WarrenError) -> AlertReceiver {
+    if let receiver = alertReceiver(named: name) ?? alertReceiver(Identifier(name)) { return receiver }
+    let shown = name.whyNotDNSLabel == nil ? name : "of that name"
+    throw WarrenError(.notFound, "there is no alert \(shown); see 'warren alert list'")
+  }
+
+  fileprivate func findSilenceSubject(_ target: String, now: Timestamp) throws(WarrenError) -> ConditionSubject {
+    if target.isEmpty { return .cluster }
+    // A silence can be ended after its subject was deleted.
+    var subjects = Set(silences(at: now).map(\.subject))
+    subjects.formUnion(nodes.map { .node($0.id) })
+    subjects.formUnion(services.map { .service($0.spec.name) })
+    subjects.formUnion(services.compactMap(\.spec.stack).map { .stack($0) })
+    let matches = subjects.filter { $0.name == target || "\($0.kind)/\($0.name)" == target }
+    guard let match = matches.first else {
+      throw WarrenError(
+        .notFound, "there is no node, stack or service \(target.quoted); nothing was silenced; check the name")
+    }
+    if matches.count == 1 { return match }
+    let choices = matches.map { "\($0.kind)/\($0.name)" }.sorted().joined(separator: " or ")
+    throw .invalid("nothing was silenced", "\(target.quoted) is ambiguous", "use \(choices)")
+  }
+}

@@ -1,0 +1,43 @@
+package import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import WarrenAPI
+package import X509
+
+/// The certificates of nodes, contexts and the authority that expire soon.
+package enum CertificateConditions {
+  /// A node renews its certificate at half of its life, so one that gets this far has failed to for weeks.
+  private static let warningTime = Duration.seconds(14 * 86_400)
+
+  /// Nil unless that is soon.
+  package static func nearExpiry(of certificate: Certificate, now: Timestamp) -> Timestamp? {
+    certificate.expiresAt - now < warningTime ? certificate.expiresAt : nil
+  }
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    func expiry(_ kind: String, _ subject: ConditionSubject, at end: Timestamp?, next: String) -> Condition? {
+      guard let end, end - inputs.now < warningTime else { return nil }
+      let owner = subject == .cluster ? "the cluster's authority" : "\(subject)"
+      let verb = end < inputs.now ? "expired" : "expires"
+      var condition = Condition(
+        kind, .warning, subject, since: end + warningTime * -1,
+        summary: "the certificate of \(owner) \(verb) at \(end.wire.rfc3339)", nextStep: next)
+      if subject.isNode { condition.nodes = [NodeID(subject.name)] }
+      return condition
+    }
+    let cluster = inputs.view.cluster
+    let nodes = inputs.view.nodes.filter { $0.state == .ready }.map {
+      expiry(
+        "certificate-expiring", .node($0.id), at: $0.reportedFaults.certificateExpiresAt,
+        next: "the log of \($0.id) says why it is not renewed")
+    }
+    let contexts = (cluster?.contexts ?? []).map {
+      expiry(
+        "context-expiring", ConditionSubject("context", $0.name), at: $0.expiresAt,
+        next: "warren context export FILE --name \($0.name), or if unused: warren context revoke --serial \($0.serial)")
+    }
+    let root = cluster?.authority?.roots.first.flatMap { try? Certificate(derEncoded: $0) }
+    let authority = expiry("certificate-expiring", .cluster, at: root?.expiresAt, next: "warren cluster rotate-ca")
+    return (nodes + contexts + [authority]).compactMap(\.self)
+  }
+}

@@ -1,0 +1,12 @@
+import ClusterModel
+import ClusterStore
+import Consensus
+
+/// All that conditions are computed from.
+struct ConditionInputs {
+  var view: StoreView
+  var now: Timestamp
+  var raft = RaftOverview.alone
+  /// By condition id: when it began, as first computed. The store dates some only by their latest change.
+  var onsets: [String: Timestamp] = [:]
+}

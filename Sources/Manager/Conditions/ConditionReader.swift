@@ -1,0 +1,22 @@
+package import ClusterModel
+package import ClusterStore
+package import Consensus
+import NIOConcurrencyHelpers
+
+/// Gathers the inputs of `Conditions` on one manager.
+package final class ConditionReader: Sendable {
+  private let store: ClusterStore
+  private let overview: @Sendable () -> RaftOverview
+  /// Set by `AlertLoop` while this manager leads.
+  let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
+
+  package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
+    self.store = store
+    self.overview = overview
+  }
+
+  package func conditions(in view: StoreView) -> [Condition] {
+    Conditions.find(
+      ConditionInputs(view: view, now: store.now(), raft: overview(), onsets: onsets.withLockedValue { $0 }))
+  }
+}

@@ -1,0 +1,71 @@
+import ClusterModel
+import ClusterStore
+
+/// What is wrong now: the one list behind `warren status`, alerts, metrics and the dashboard. Pure.
+enum Conditions {
+  /// A new kind of condition needs only a function here.
+  private static var rules: [(ConditionInputs) -> [Condition]] {
+    [
+      ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
+      failingReceivers,
+    ]
+  }
+
+  /// - Returns: the critical ones first, then the oldest.
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    let silenced = Set(view.silences(at: inputs.now).map(\.subject))
+    let open = view.alertReceivers.flatMap(\.notices).filter { $0.endedAt == nil }.map(\.condition)
+    let onsets = inputs.onsets.merging(open.map { ($0.id, $0.since) }, uniquingKeysWith: min)
+    var conditions: [Condition] = []
+    for var condition in rules.flatMap({ $0(inputs) }) {
+      condition.since = min(onsets[condition.id] ?? condition.since, inputs.now)
+      let stacks = condition.services.compactMap { view.service(named: $0)?.spec.stack }
+      condition.stacks = Set(condition.stacks + stacks).sorted()
+      condition.isSilenced = condition.isCovered(by: silenced)
+      condition.summary = condition.summary.clipped(toBytes: 700)
+      condition.nextStep = condition.nextStep.clipped(toBytes: 400)
+      condition.detail = condition.detail.clipped(toBytes: 700)
+      conditions.append(condition)
+    }
+    return conditions.sorted { ($1.severity.rawValue, $0.since, $0.id) < ($0.severity.rawValue, $1.since, $1.id) }
+  }
+
+  /// Whether a condition may have left the list only because its node went down.
+  static func isMasked(_ condition: Condition, in view: StoreView) -> Bool {
+    let down = condition.nodes.filter { view.node($0)?.state == .down }
+    if down.isEmpty { return false }
+    if condition.subject.isNode { return true }
+    return condition.services.compactMap(view.service(named:)).contains {
+      !ServiceSlots($0, in: view).downNodes.isDisjoint(with: down)
+    }
+  }
+
+  private static func failingReceivers(_ inputs: ConditionInputs) -> [Condition] {
+    inputs.view.alertReceivers.compactMap { receiver in
+      guard let failure = receiver.failure, failure.count >= 3 else { return nil }
+      return Condition(
+        "alert-failing", .warning, .alert(receiver.name), since: failure.since,
+        summary: "alert \(receiver.name) cannot be delivered: \(failure.reason)",
+        nextStep: "warren alert test \(receiver.name)")
+    }
+  }
+}
+
+extension Condition {
+  fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
+    func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
+    if silenced.contains(.cluster) || silenced.contains(subject) { return true }
+    // Work on a service does not explain a fault of its node. Work on the peers explains a broken path.
+    if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
+    return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
+      || coversAll(stacks.map(ConditionSubject.stack))
+  }
+}
+
+extension Collection where Element: Comparable & CustomStringConvertible {
+  /// Sorted, and short enough for a summary.
+  var abridgedList: String {
+    sorted().prefix(8).map(\.description).joined(separator: ", ") + (count > 8 ? " and \(count - 8) more" : "")
+  }
+}

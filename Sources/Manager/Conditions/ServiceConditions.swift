@@ -1,0 +1,169 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// The conditions of one service. The messages of tasks and rollouts can quote a container, so they are only details.
+struct ServiceConditions {
+  /// The service runs again after such a rollback, so nothing else would end the condition.
+  private static let rollbackShownFor = Duration.seconds(86_400)
+
+  private let service: ClusterService
+  private let view: StoreView
+  private let now: Timestamp
+  /// Those that should run, on nodes that are not down.
+  private let tasks: [ClusterTask]
+
+  private var name: String { service.spec.name }
+  private var logs: String { "warren service logs \(name)" }
+  private var listTasks: String { "warren service ps \(name)" }
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    return view.services.filter(\.isMeantToRun).flatMap { service in
+      let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running && !view.isOnDownNode($0) }
+      let rules = Self(
+        service: service, view: view, now: inputs.now, tasks: tasks.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) })
+      let health = service.spec.schedule != nil ? rules.job() : rules.crashLoop() ?? rules.gap() ?? rules.memoryKill()
+      return [health, rules.rollout(), rules.dataLeftBehind()].compactMap(\.self)
+    }
+  }
+
+  private func crashLoop() -> Condition? {
+    let looping = tasks.filter { $0.isInCrashLoop(at: now) }
+    guard let task = looping.first else { return nil }
+    let since = looping.compactMap(\.crashes?.since).min()
+    let which = looping.map(\.displayName).abridgedList
+    if task.couldNotStart {
+      return condition("cannot-start", .critical, "cannot start \(which)", looping, since: since, next: listTasks)
+    }
+    if task.ranOutOfMemory {
+      let text = "keeps running out of memory: \(which)"
+      return condition("out-of-memory", .critical, text, looping, since: since, next: raiseMemory)
+    }
+    let text = "keeps crashing: \(which)\(task.exitNote)"
+    return condition("crash-loop", .critical, text, looping, since: since, next: logs)
+  }
+
+  private func memoryKill() -> Condition? {
+    let killed = tasks.filter { task in
+      task.ranOutOfMemory && task.crashes.map { now - $0.lastAt < CrashStreak.window } == true
+    }
+    guard let since = killed.compactMap(\.crashes?.lastAt).min() else { return nil }
+    let text = "ran out of memory: \(killed.map(\.displayName).abridgedList) was restarted"
+    return condition("out-of-memory", .warning, text, killed, since: since, next: raiseMemory)
+  }
+
+  private var raiseMemory: String { "see 'warren stats', and raise the memory limit of \(name)" }
+
+  private func gap() -> Condition? {
+    let slots = ServiceSlots(service, in: view)
+    let missing = slots.missing
+    let severity: Condition.Severity = slots.ready == 0 ? .critical : .warning
+    let count = "\(slots.ready) of \(slots.desired) replicas ready"
+    if let task = missing.first(where: { $0.status.state == .failed }) {
+      let text = "failed and is not restarted: \(task.displayName)\(task.exitNote)"
+      return condition("task-failed", severity, text, [task], next: task.couldNotStart ? listTasks : logs)
+    }
+    let unhealthy = tasks.filter { $0.status.state == .running && $0.status.health?.state == .unhealthy }
+    if !unhealthy.isEmpty {
+      let text = "is unhealthy: \(unhealthy.map(\.displayName).abridgedList); \(count)"
+      return condition("unhealthy", severity, text, unhealthy, next: listTasks)
+    }
+    guard let task = missing.first else { return slots.desired == 0 ? withoutNodes() : nil }
+    if task.awaitsVerification || !view.awaitedData(of: task).isEmpty {
+      return condition("waiting-for-data", severity, "waits for its data; \(count)", missing, next: listTasks)
+    }
+    let hasCrashed = task.crashes != nil && !task.couldNotStart
+    let state = task.status.state == .running ? "not ready" : "\(task.status.state)"
+    let text = "has \(count): \(task.displayName) is \(state)\(hasCrashed ? task.exitNote : "")"
+    return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
+  }
+
+  /// A global service has no pending task to show that its constraints match no node.
+  private func withoutNodes() -> Condition? {
+    guard service.spec.mode == .global, view.nodes.allSatisfy({ $0.state == .ready && $0.availability == .active })
+    else { return nil }
+    return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
+  }
+
+  private func job() -> Condition? {
+    let runs = view.runs(ofService: service.id).filter { !$0.isOneOff }.sorted { $0.meta.createdAt > $1.meta.createdAt }
+    // A run that is under way, or was stopped by hand, does not show that the job works again.
+    let failed = runs.prefix { $0.status.state != .complete }.filter {
+      $0.status.state.isTerminal && $0.status.state != .shutdown
+    }
+    if let run = failed.first {
+      return condition(
+        "job-failed", .warning, "failed its last run: \(run.displayName)\(run.exitNote)", [run],
+        since: failed.last?.meta.updatedAt, next: run.hasRun ? logs : listTasks)
+    }
+    guard let run = runs.first, run.status.state == .pending, !run.status.message.isEmpty,
+      view.nodes.contains(where: { $0.roles.contains(.worker) && $0.state == .ready && $0.availability == .active }),
+      !view.awaitedData(of: run).contains(where: { $0.transfer != nil })
+    else { return nil }
+    return condition("job-waiting", .warning, "has a due run that fits no node", [run], next: listTasks)
+  }
+
+  private func rollout() -> Condition? {
+    guard let rollout = service.rollout else { return nil }
+    let isPaused = rollout.state == .paused && rollout.isPausedByFailure
+    let wasRolledBack = rollout.isRolledBackByFailure && now - rollout.startedAt < Self.rollbackShownFor
+    guard isPaused || wasRolledBack else { return nil }
+    var found = condition(
+      "rollout-failed", .warning, "has a failed rollout, which \(isPaused ? "is paused" : "was rolled back")", [],
+      since: isPaused ? service.meta.updatedAt : rollout.startedAt, next: "warren service history \(name)",
+      incident: nil)
+    found.detail = rollout.message
+    return found
+  }
+
+  private func dataLeftBehind() -> Condition? {
+    // A note that names the task's own node is about a changed mount, not about a failover.
+    let moved = tasks.filter { task in
+      guard let node = task.nodeID, !task.volumeNote.isEmpty, !task.status.state.isTerminal else { return false }
+      return !task.volumeNote.hasSuffix("on node \(node)")
+    }
+    guard let task = moved.first else { return nil }
+    var found = condition(
+      "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
+      since: task.meta.createdAt,
+      next: "'\(listTasks)' says where the data is; to go on without it: warren service update \(name) --force",
+      incident: nil)
+    found.detail = task.volumeNote
+    return found
+  }
+
+  /// A container that lacks, crashes and is unhealthy in turns is one incident.
+  private func condition(
+    _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
+    since: Timestamp? = nil, next: String, incident: String? = "health"
+  ) -> Condition {
+    var condition = Condition(
+      kind, severity, .service(name), incident: incident, since: since ?? affected.map(\.meta.updatedAt).min() ?? now,
+      summary: "\(service.spec.schedule == nil ? "service" : "job") \(name) \(predicate)", nextStep: next)
+    let status = affected.first?.status
+    let reasons: [String?] = [status?.health?.output, status?.message, status?.lastExit?.reason]
+    condition.detail = reasons.compactMap(\.self).first { !$0.isEmpty } ?? ""
+    condition.nodes = Set(affected.compactMap(\.nodeID)).sorted()
+    condition.services = [name]
+    return condition
+  }
+}
+
+extension ClusterTask {
+  /// The loop is over once the container has run for twice as long as it did between its last crashes.
+  fileprivate func isInCrashLoop(at now: Timestamp) -> Bool {
+    guard let crashes, crashes.count >= 3, !status.state.isTerminal, status.lastExit?.isOwnFault == true else {
+      return false
+    }
+    if status.state == .running { return now - ranFrom < max(.seconds(10), crashes.lastRun * 2) }
+    return status.state != .stopping || now - crashes.lastAt < CrashStreak.window
+  }
+
+  fileprivate var ranOutOfMemory: Bool { !couldNotStart && status.lastExit?.reason.hasSuffix("out of memory") == true }
+
+  fileprivate var exitNote: String {
+    guard let exit = status.lastExit, exit.code >= 0 else { return "" }
+    return ranOutOfMemory ? " (out of memory)" : " (exit status \(exit.code))"
+  }
+}

@@ -1,0 +1,70 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Sorts the slots of a service that have no ready task by their cause: a node, planned work, or the service itself.
+struct ServiceSlots {
+  private(set) var desired = 0
+  private(set) var ready = 0
+  /// The nodes whose outage leaves a slot empty.
+  private(set) var downNodes: Set<NodeID> = []
+  /// The newest task of each slot that is empty for no such reason.
+  private(set) var missing: [ClusterTask] = []
+
+  init(_ service: ClusterService, in view: StoreView) {
+    guard service.isMeantToRun else { return }
+    let oldestFirst = view.tasks(ofService: service.id).sorted {
+      ($0.meta.createdAt, $0.id) < ($1.meta.createdAt, $1.id)
+    }
+    for history in Dictionary(grouping: oldestFirst, by: \.displayName).values { add(history, in: view) }
+    missing.sort { ($0.slot, $0.id) < ($1.slot, $1.id) }
+  }
+
+  private mutating func add(_ history: [ClusterTask], in view: StoreView) {
+    let wanted = history.filter { $0.desiredState == .running }
+    guard let task = wanted.last else { return }
+    desired += 1
+    if wanted.contains(where: { $0.status.state == .complete || $0.status.isUp && !view.isOnDownNode($0) }) {
+      ready += 1
+      return
+    }
+    let data = view.awaitedData(of: task)
+    // The node that it had to leave explains the gap only until the replacement fails by itself.
+    let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
+    let former = hasFailed || task.provenAt != nil ? nil : history.last { $0.id != task.id && $0.isPlaced }
+    let left = former?.nodeID.flatMap(view.node)
+    let needed = ([task.nodeID] + data.map(\.nodeID)).compactMap { $0.flatMap(view.node) }
+    if let node = needed.first(where: { $0.state == .down }) {
+      downNodes.insert(node.id)
+    } else if left?.availability == .drain || data.contains(where: { $0.transfer != nil }) {
+      return
+    } else if let left, left.state == .down {
+      downNodes.insert(left.id)
+    } else {
+      missing.append(task)
+    }
+  }
+}
+
+extension ClusterService {
+  /// While it waits for its first start, any fault is that of the services that it waits for.
+  var isMeantToRun: Bool { !deleting && !control.isStopped && !waitsToStart && spec.mode.replicas != 0 }
+}
+
+extension StoreView {
+  func isOnDownNode(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(node)?.state == .down }
+
+  /// The volumes and paths that keep a pending task from being placed.
+  func awaitedData(of task: ClusterTask) -> [ClusterVolume] {
+    guard task.status.state == .pending, let service = service(task.serviceID) else { return [] }
+    let names = service.volumeNames(ofSlot: task.slot)
+    return volumes.filter { volume in
+      let isLocked = volume.transfer != nil || volume.hold != nil
+      guard isLocked || task.slot > 0 && volume.nodeID.map({ node($0)?.state != .ready }) == true else { return false }
+      if volume.isPath {
+        return volume.hasUser(task.serviceName, slot: task.slot) || volume.hasUser(task.serviceName, slot: 0)
+      }
+      return names.contains(volume.name.lowercased()) || isLocked && volume.owner?.serviceName == task.serviceName
+    }
+  }
+}

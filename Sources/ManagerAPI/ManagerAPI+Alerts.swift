@@ -1,0 +1,98 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+package import GRPCCore
+import Manager
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  private static let mostConditions = 500
+
+  package func getStatus(
+    request: Warren_V1_GetStatusRequest, context: ServerContext
+  ) async throws -> Warren_V1_GetStatusResponse {
+    var draft = StoreTransaction(base: try await currentView())
+    // The caller's context has no record if an older version exported it. This one is not stored.
+    if let caller = AuthorizedCall.current?.certificate, caller.identity.role == .admin {
+      try draft.record(context: caller.identity.node.rawValue, caller.certificate)
+    }
+    let view = draft.view
+    let conditions = conditionReader.conditions(in: view)
+    return .with {
+      $0.healthy = conditions.isEmpty
+      $0.conditions = conditions.prefix(Self.mostConditions).map(\.wire)
+      $0.omitted = UInt32(clamping: conditions.count - Self.mostConditions)
+      $0.silences = view.silences(at: store.now()).map(\.wire)
+      $0.nodes = UInt32(clamping: view.nodes.count)
+      $0.services = UInt32(clamping: view.services.count)
+    }
+  }
+
+  package func addAlert(
+    request: Warren_V1_AddAlertRequest, context: ServerContext
+  ) async throws -> Warren_V1_AddAlertResponse {
+    let receiver = try AlertReceiver(id: .random(), request)
+    let id = try await store.update { transaction in
+      if let record = try transaction.outcome(of: "AddAlert", requestID: request.requestID) { return record.objectID }
+      try transaction.add(receiver, url: request.url, sealer: sealer)
+      try transaction.remember("AddAlert", requestID: request.requestID, object: receiver.id.rawValue)
+      return receiver.id.rawValue
+    }
+    return try .with { $0.alert = try store.view.findAlertReceiver(id).answer }
+  }
+
+  package func listAlerts(
+    request: Warren_V1_ListAlertsRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListAlertsResponse {
+    let view = try await currentView()
+    let (page, next) = try Pager(request.page).page(Array(view.alertReceivers), by: \.name) { $0.answer }
+    return .with {
+      $0.alerts = page
+      $0.nextPageToken = next
+    }
+  }
+
+  package func testAlert(
+    request: Warren_V1_TestAlertRequest, context: ServerContext
+  ) async throws -> Warren_V1_TestAlertResponse {
+    let view = try await currentView()
+    let receiver = try view.findAlertReceiver(request.name)
+    guard let alertSender else { throw WarrenError(.failedPrecondition, "this manager sends no alerts; ask another") }
+    try await alertSender.test(receiver, in: view, now: store.now())
+    return .with { $0.id = receiver.id.rawValue }
+  }
+
+  package func deleteAlert(
+    request: Warren_V1_DeleteAlertRequest, context: ServerContext
+  ) async throws -> Warren_V1_DeleteAlertResponse {
+    let id = try await store.update { transaction in
+      if let record = try transaction.outcome(of: "DeleteAlert", requestID: request.requestID) {
+        return record.objectID
+      }
+      let receiver = try transaction.view.findAlertReceiver(request.name)
+      try transaction.remove(receiver)
+      try transaction.remember("DeleteAlert", requestID: request.requestID, object: receiver.id.rawValue)
+      return receiver.id.rawValue
+    }
+    return .with { $0.id = id }
+  }
+
+  package func silenceAlerts(
+    request: Warren_V1_SilenceAlertsRequest, context: ServerContext
+  ) async throws -> Warren_V1_SilenceAlertsResponse {
+    let silence = try await store.update {
+      try $0.silence(request.target, for: Duration(wire: request.duration), now: store.now())
+    }
+    return .with { $0.silence = silence.wire }
+  }
+}
+
+extension AlertReceiver {
+  fileprivate var answer: Warren_V1_AlertReceiver {
+    var shown = self
+    shown.sealedURL = []
+    return shown.wire
+  }
+}

@@ -1,0 +1,63 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import ClusterTLS
+import Manager
+import ProgramSupport
+import ServiceLifecycle
+import Worker
+
+/// Checks what only this node can see: its disk, its certificate and its paths in the mesh.
+struct FaultWatch: Service {
+  private static let interval = Duration.seconds(10)
+
+  var clock: any Clock<Duration> = .continuous
+  private let role: any NodeRole
+  /// Nil when the mesh does not work on this node.
+  private let peers: @Sendable () async -> [MeshPeerStatus]?
+  /// Called after every check. It passes on only changes.
+  private let report: @Sendable (NodeFaults) async -> Void
+
+  init(_ role: any NodeRole, worker: WorkerNode) {
+    self.role = role
+    peers = { try? await worker.operations.listPeers() }
+    report = { await worker.agent.report($0) }
+  }
+
+  /// For a manager that runs no containers, and so has no session.
+  init(_ role: any NodeRole, store: ClusterStore) {
+    let id = role.configuration.nodeID
+    self.role = role
+    peers = { [] }
+    report = { faults in
+      if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
+      // The next check tries again.
+      try? await store.update { try $0.record(faults, of: id) }
+    }
+  }
+
+  func run() async {
+    let dataDirectory = role.configuration.dataDirectory
+    try? await cancelWhenGracefulShutdown {
+      // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
+      var suspects: Set<NodeID>?
+      while true {
+        try await clock.sleep(for: Self.interval)
+        var faults = NodeFaults()
+        let disks = [dataDirectory, "\(dataDirectory)/volumes"].compactMap(DiskSpace.init(of:))
+        faults.isDiskLow = disks.contains { $0.isLow }
+        faults.certificateExpiresAt = role.credentials.value.flatMap {
+          CertificateConditions.nearExpiry(of: $0.certificate, now: .now)
+        }
+        // A path that is being opened is unreachable too, so it takes two checks in a row.
+        let statuses = await peers()
+        let unreachable = Set((statuses ?? []).filter { $0.path == .unreachable }.map(\.peer))
+        let confirmed = unreachable.intersection(suspects ?? unreachable)
+        faults.unreachablePeers = Array(confirmed.sorted().prefix(NodeFaults.mostPeers))
+        faults.isMeshDown = statuses == nil
+        suspects = unreachable
+        await report(faults)
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import AsyncHTTPClient
+import ClusterModel
+import Containerd
+import Manager
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import ProgramSupport
+
+/// Sends alerts through the daemon's proxy, if it has one. Requests are rare, so no connection is kept.
+struct HTTPAlertTransport: AlertTransport {
+  private let proxies = ProxySettings { Environment.process[$0] }
+
+  func send(_ message: AlertMessage, to url: AlertURL) async throws {
+    var request = HTTPClientRequest(url: url.target)
+    request.headers.add(name: "User-Agent", value: "warren/\(WarrenVersion.current)")
+    for (name, value) in message.headers { request.headers.add(name: name, value: value) }
+    if let authorization = url.authorization { request.headers.add(name: "Authorization", value: authorization) }
+    if let body = message.body {
+      request.method = .POST
+      request.body = .bytes(ByteBuffer(bytes: body))
+    }
+    let response = try await execute(request)
+    let status = Int(response.status.code)
+    guard (200..<300).contains(status) else {
+      throw DeliveryError(status: status, retryAfter: response.headers.first(name: "Retry-After"), now: .now)
+    }
+  }
+
+  /// The body of the response is not read.
+  private func execute(_ request: HTTPClientRequest) async throws(DeliveryError) -> HTTPClientResponse {
+    let proxy: ProxySettings.Proxy?
+    do { proxy = try proxies.proxy(for: request.url) } catch { throw DeliveryError(error.message.withoutFullStop) }
+    let client = HTTPClient.make(through: proxy)
+    do {
+      let response = try await client.execute(request, deadline: .distantFuture)
+      try? await client.shutdown()
+      return response
+    } catch {
+      try? await client.shutdown()
+      throw DeliveryError(Self.reason(for: error) + (proxy == nil ? "" : " (through the proxy)"))
+    }
+  }
+
+  /// In fixed words, because a library's may contain the URL.
+  private static func reason(for error: any Error) -> String {
+    if error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError {
+      return "the TLS connection failed, or the server's certificate is not trusted"
+    }
+    return switch error as? HTTPClientError {
+    case .proxyAuthenticationRequired?, .invalidProxyResponse?: "the proxy refused the connection"
+    case .remoteConnectionClosed?: "the server closed the connection"
+    default: "the server cannot be reached"
+    }
+  }
+}
