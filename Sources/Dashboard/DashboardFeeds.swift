@@ -34,6 +34,9 @@ struct DashboardFeeds: Sendable {
         }
       }
       group.addTask {
+        await part("status", watching: [], every: .seconds(2)) { try await $0.status(call).json() }
+      }
+      group.addTask {
         var meter = UsageMeter()
         await part("usage", every: .seconds(2)) { client in
           meter.add(try await client.usage(call).usage)

@@ -24,9 +24,10 @@ export function volumes() {
   const answer = state.view.volumes;
   const rows = (answer?.volumes ?? []).filter((volume) => matches(volume.name, volume.nodeId, volume.services)).map((volume) => [
     volume.name, badge(volumeStatus(volume)), volume.nodeId ?? '–', serviceLinks(volume.services),
-    volume.sizeBytes ? bytes(volume.sizeBytes) : '–', age(volume.meta?.createdAt),
+    volume.sizeBytes ? bytes(volume.sizeBytes) : '–', age(volume.lastBackupAt), age(volume.meta?.createdAt),
   ]);
-  return list('Volumes', [state.failures.volumes, ...answer?.notes ?? []], ['Name', 'State', 'Node', 'Services', 'Size', 'Created'], rows,
+  const columns = ['Name', 'State', 'Node', 'Services', 'Size', 'Last backup', 'Created'];
+  return list('Volumes', [state.failures.volumes, ...answer?.notes ?? []], columns, rows,
     answer ? empty('No volumes yet. One is made when a service first mounts it:', 'warren service create db --image IMAGE --mount data:/data') : empty('Loading…'));
 }
 

@@ -1,40 +1,31 @@
 // What is wrong now, the managers, and each node with its tasks.
 import { button } from './actions.js';
 import { h } from './dom.js';
-import { clusterFailure, groupBy, nodeStatus, serviceStatus, state, taskName, tasksByService, taskStatus, word } from './state.js';
+import { clusterFailure, groupBy, nodeStatus, state, taskName, taskStatus, word } from './state.js';
 import { serviceTable } from './services.js';
-import { badge, bytes, heading, link, path, percent, plural, section, symbols } from './widgets.js';
+import { age, badge, bytes, heading, link, path, percent, plural, section, symbols } from './widgets.js';
 
 const [mostProblems, mostTiles, mostServices] = [12, 120, 10];
 
-function problems() {
-  const found = [];
-  const add = (tone, subject, text) => text && found.push({ tone, subject, text });
-  for (const server of state.managers?.servers ?? []) add('bad', `Manager ${server.id}`, !server.healthy && 'the leader cannot reach it');
-  for (const node of state.nodes) {
-    add('bad', `Node ${node.id}`, word(node.state) === 'down' && ['down', node.message].filter(Boolean).join('; '));
-    for (const text of [node.runtimeProblem, node.diskPressure, node.clockProblem, node.networkProblem]) add('warn', `Node ${node.id}`, text);
-  }
-  const byService = tasksByService();
-  for (const service of state.services) {
-    const tasks = byService.get(service.spec.name) ?? [];
-    const [tone, text] = serviceStatus(service, tasks);
-    const stuck = tasks.find((task) => ['bad', 'warn'].includes(taskStatus(task)[0]));
-    const isHeld = ['paused', 'staged'].includes(word(service.rollout?.state));
-    const reason = isHeld ? service.rollout.message : stuck && `${taskName(stuck)} is ${taskStatus(stuck)[1]}: ${stuck.status.message ?? ''}`;
-    if (isHeld || stuck) add(tone === 'bad' ? tone : 'warn', link('service', service.spec.name), `${text}; ${reason}`);
-  }
-  return found.sort((one, other) => (other.tone === 'bad') - (one.tone === 'bad'));
+function problem({ severity, subject, summary, detail, since, nextStep, silenced }) {
+  return h('li', null, badge(word(severity) === 'critical' ? ['bad', 'Critical'] : ['warn', 'Warning']),
+    h('div', null,
+      h('strong', null, subject.kind === 'service' ? link('service', subject.name, summary) : summary),
+      detail && h('div', null, detail),
+      h('div', null, h('small', null, 'Began ', age(since), silenced && ' · Silenced', ` · Next: ${nextStep}`))));
 }
 
 function attention(isStale) {
-  const found = problems();
-  if (!found.length && isStale) return h('div.card.health', null, badge(['warn', 'Unknown']), 'The present state cannot be read.');
-  if (!found.length) return h('div.card.health', null, badge(['good', 'Healthy']), 'Nothing needs attention.');
+  const { conditions = [], omitted = 0 } = state.status ?? {};
+  const card = (status, text) => h('div.card.health', null, badge(status), text);
+  if (!conditions.length) {
+    if (isStale) return card(['warn', 'Unknown'], 'The present state cannot be read.');
+    if (state.failures.status) return card(['warn', 'Unknown'], state.failures.status);
+    return state.status ? card(['good', 'Healthy'], 'Nothing needs attention.') : card(['busy', 'Loading'], '');
+  }
+  const more = conditions.length + omitted - mostProblems;
   return h('ul.card.problems', { 'aria-label': 'Problems' },
-    found.slice(0, mostProblems).map(({ tone, subject, text }) =>
-      h('li', null, badge([tone, tone === 'bad' ? 'Error' : 'Warning']), h('span', null, h('strong', null, subject), ': ', text))),
-    found.length > mostProblems && h('li', null, `and ${found.length - mostProblems} more`));
+    conditions.slice(0, mostProblems).map(problem), more > 0 && h('li', null, `and ${more} more`));
 }
 
 function managers(isStale) {

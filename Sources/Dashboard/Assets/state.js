@@ -5,7 +5,7 @@ const listLength = 1000;
 
 export const state = {
   isConnected: false, wasConnected: false, readOnly: true,
-  nodes: null, services: [], tasks: [], secrets: [], managers: null,
+  nodes: null, services: [], tasks: [], secrets: [], managers: null, status: null,
   nodeUsage: new Map(),
   /** Samples of the last five minutes: { at, services: Map }. */
   history: [],
@@ -39,6 +39,7 @@ const handlers = {
   objects: (objects) => Object.assign(state, objects),
   secrets: (secrets) => Object.assign(state, { secrets }),
   managers: (managers) => Object.assign(state, { managers }),
+  status: (status) => Object.assign(state, { status }),
   usage({ nodes, services }) {
     state.nodeUsage = byName(nodes);
     state.history = [...state.history.slice(1 - historyLength), { at: Date.now(), services: byName(services) }];
@@ -118,10 +119,11 @@ export function taskStatus({ status }) {
   return [['complete', 'shutdown'].includes(phase) ? 'idle' : 'busy', phase];
 }
 
-function jobStatus(service, last) {
-  if (!service.scheduleState?.nextRunAt) return ['idle', 'stopped'];
-  const [tone, text] = last ? taskStatus(last) : ['idle'];
-  return { idle: ['good', 'scheduled'], bad: ['bad', 'last run failed'] }[tone] ?? [tone, text];
+/** The worst condition of the service, or the outage of a node that it lacks replicas for. */
+function fault({ spec, tally }) {
+  const found = state.status?.conditions?.find(({ kind, subject, services }) => services?.includes(spec.name)
+    && (subject.kind === 'service' || kind === 'node-down' && tally.running < tally.desired));
+  return found && [word(found.severity) === 'critical' ? 'bad' : 'warn', found.kind.replaceAll('-', ' ')];
 }
 
 /** @param tasks the service's current tasks */
@@ -134,11 +136,13 @@ export function serviceStatus(service, tasks) {
   if (rollout === 'staged') return ['warn', 'awaits promotion'];
   if (rollout === 'running') return ['busy', isRollback ? 'rolling back' : 'updating'];
   if (service.waitingFor) return ['busy', `starts after ${service.waitingFor.join(', ')}`];
-  if (service.spec.schedule) return jobStatus(service, tasks[0]);
+  const condition = fault(service);
+  if (condition) return condition;
+  if (service.control?.stopped) return ['idle', 'stopped'];
+  if (service.spec.schedule) return service.scheduleState?.nextRunAt ? ['good', 'scheduled'] : ['idle', 'stopped'];
   if (tasks.length && tasks.every((task) => word(task.status.state) === 'complete')) return ['idle', 'completed'];
   if (running >= desired) return desired ? ['good', 'running'] : ['idle', 'stopped'];
-  if (!tasks.some((task) => ['bad', 'warn'].includes(taskStatus(task)[0]))) return ['busy', 'starting'];
-  return running ? ['warn', 'degraded'] : ['bad', 'down'];
+  return ['busy', 'not ready'];
 }
 
 export function nodeStatus(node) {
