@@ -57,7 +57,7 @@ package enum HostRoutes {
     parse(table).filter { $0.subnet.prefixLength == 0 }.min { $0.metric < $1.metric }?.interface
   }
 
-  private static func table() -> String { KernelFile.text("/proc/net/route") }
+  static func table() -> String { KernelFile.text("/proc/net/route") }
 
   static func parse(_ table: String) -> [Route] {
     table.split(separator: "\n").dropFirst().compactMap { line in

@@ -44,7 +44,7 @@ extension ManagerAPI {
       $0.managers = joinManagers
       $0.clusterID = view.cluster?.id.rawValue ?? ""
       $0.version = identity.version
-      if let note = view.rebalanceNote(for: node, now: store.now()) { $0.notes = [note] }
+      $0.notes = [view.clashNote(for: node), view.rebalanceNote(for: node, now: store.now())].compactMap(\.self)
     }
   }
 

@@ -15,7 +15,8 @@ struct TaskRow: ListDisplayable {
     return [
       task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
       status.address.isEmpty ? "-" : status.address,
-      ([occasion, explanation, copyNote] + status.warnings.suffix(2)).filter { !$0.isEmpty }.joined(separator: "; "),
+      ([occasion, explanation, networkNote, copyNote] + status.warnings.suffix(2))
+        .filter { !$0.isEmpty }.joined(separator: "; "),
     ]
   }
 
@@ -32,6 +33,12 @@ struct TaskRow: ListDisplayable {
     guard task.status.state == .running else { return node.runtimeProblem }
     let isOnBridge = !task.address.isEmpty && !task.status.address.isEmpty && task.address != task.status.address
     return isOnBridge ? "not in the cluster network yet; 'warren service update --force' moves it" : task.volumeNote
+  }
+
+  private var networkNote: String {
+    guard task.status.state == .running, !task.status.address.isEmpty, let node, !node.networkProblem.isEmpty
+    else { return "" }
+    return "no service names, because node \(node.id) is outside the cluster network: \(node.networkProblem)"
   }
 
   /// After a drain or a failover, edits that were made since the deploy are missing.

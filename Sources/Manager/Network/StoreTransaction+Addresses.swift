@@ -67,13 +67,28 @@ extension StoreView {
     guard node.blocks.isEmpty, node.roles.contains(.worker), node.state == .ready else { return nil }
     do {
       let range = try availableRange()
-      if let obstacle = node.obstacle(to: range) { return obstacle }
+      if let obstacle = AddressAllocator(range: range, nodes: nodes).obstacle(for: node) { return obstacle }
       return nodes.reduce(0) { $0 + $1.blocks.count } < range.blocks.count ? nil : "the cluster range \(range) has no free block; remove a node"
     } catch { return error.message }
   }
 
+  /// What a joining node is told if it uses addresses of the cluster's range.
+  package func clashNote(for node: ClusterNode) -> String? {
+    guard let range = cluster?.range, let underlay = node.description.underlay else { return nil }
+    if let obstacle = AddressAllocator(range: range, nodes: nodes).obstacle(for: node) {
+      return "node \(node.id) stays outside the cluster network: \(obstacle)"
+    }
+    guard let host = underlay.remoteHosts.first(where: range.subnet.contains) else { return nil }
+    return "this machine uses \(host), which is in the cluster range \(range); the cluster avoids that address, "
+      + "but hides any other host whose address it hands out"
+  }
+
   /// Nil while the network is off, and when all are taken.
   func freeVirtualIP(for id: ServiceID) -> IPv4Address? {
-    cluster?.range.flatMap { AddressAllocator.virtualIP(for: id, in: $0) { service(withVirtualIP: $0) != nil } }
+    guard let range = cluster?.range else { return nil }
+    return AddressAllocator.virtualIP(for: id, in: range) { address in
+      service(withVirtualIP: address) != nil
+        || nodes.contains { $0.description.underlay?.remoteHosts.contains(address) == true }
+    }
   }
 }

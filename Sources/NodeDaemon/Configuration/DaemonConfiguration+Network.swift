@@ -9,6 +9,20 @@ extension DaemonConfiguration {
       bridge: bridge, subnet: try IPv4Subnet(subnet), stateDirectory: "\(dataDirectory)/network", nameServers: nameServers)
   }
 
+  func underlay(publicKey: [UInt8], port: UInt16 = Underlay.defaultPort) throws -> Underlay {
+    var underlay = Underlay(publicKey: publicKey, port: port, beside: try network())
+    underlay.remoteHosts = RemoteHosts.find(nameServers: nameServers)
+    return underlay
+  }
+
+  /// This node with its routes, so that the manager can name a clash with the cluster's range.
+  func joiningNode() throws -> ClusterNode {
+    var node = try node()
+    // The manager stores none of it. The real key comes with the first session.
+    node.description.underlay = try underlay(publicKey: [UInt8](repeating: 0, count: 32))
+    return node
+  }
+
   func meshSettings(_ key: MeshKey, managers: [String] = []) -> Mesh.Settings {
     var settings = Mesh.Settings(
       device: runsContainers ? LinkNames(bridge: bridge).mesh : LinkNames.relay(of: nodeID), privateKey: key.privateKey,

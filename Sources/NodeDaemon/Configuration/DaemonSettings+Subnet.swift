@@ -12,7 +12,8 @@ extension DaemonSettings {
   /// settings without a subnet are those of an older node, which keeps 10.88.0.0/16.
   mutating func chooseSubnet(beside range: ClusterRange? = nil) {
     let used = HostRoutes.subnets(besideBridge: bridge ?? "warren0")
-    chooseSubnet(avoiding: used + [range?.subnet].compactMap(\.self))
+    let hosts = RemoteHosts.find(nameServers: nameServers ?? []).map { IPv4Subnet(address: $0, prefixLength: 32) }
+    chooseSubnet(avoiding: used + hosts + [range?.subnet].compactMap(\.self))
   }
 
   mutating func chooseSubnet(avoiding used: [IPv4Subnet]) {

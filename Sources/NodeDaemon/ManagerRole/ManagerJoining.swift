@@ -56,7 +56,8 @@ struct ManagerJoining {
           + "--token-file or WARREN_TOKEN is missing; get a token on a manager with 'warren cluster join-token manager'")
     }
     let join = try ClusterJoin(
-      leaders, token: token.text, node: try configuration.node(), version: WarrenVersion.current, key: try directory.joiningKey(), now: { .now })
+      leaders, token: token.text, node: try configuration.joiningNode(), version: WarrenVersion.current,
+      key: try directory.joiningKey(), now: { .now })
     let member = try await join.run()
     guard let keys = member.sealingKeys, member.managers.contains(where: { $0.node == configuration.nodeID && $0.memberID != 0 }) else {
       throw WarrenError(.failedPrecondition, "\(member.through) is of a version that takes in no managers; upgrade it, then join again")

@@ -1,7 +1,6 @@
 import ClusterModel
 import ClusterSecurity
 import ClusterStore
-import HostNetwork
 import Logging
 import Manager
 import ServiceLifecycle
@@ -18,7 +17,6 @@ struct NodeAnnouncement: Service {
   /// - Parameter keys: of the certificates this node uses; nil when it does not know better than the store.
   func store(keys: [String]? = nil) async throws {
     let key = try? MeshKey(dataDirectory: configuration.dataDirectory)
-    let network = try configuration.network()
     try await store.update { transaction in
       let stored = transaction.view.node(configuration.nodeID)
       // One that is no manager any more, or another member by now, has nothing to say; it finds out soon.
@@ -30,7 +28,7 @@ struct NodeAnnouncement: Service {
       // A worker reports its own. The first is needed before that, to choose the cluster's range.
       if let key, !configuration.runsContainers || node.description.underlay == nil && transaction.view.nodes.count <= 1 {
         let port = configuration.meshPort ?? node.description.underlay?.port ?? Underlay.defaultPort
-        node.description.underlay = Underlay(publicKey: key.publicKey, port: port, beside: network)
+        node.description.underlay = try configuration.underlay(publicKey: key.publicKey, port: port)
       }
       if var cluster = transaction.view.cluster, cluster.range == nil, let requestedRange, cluster.requestedRange != requestedRange {
         cluster.requestedRange = requestedRange

@@ -96,7 +96,7 @@ struct WorkerMembership: Sendable {
     guard let token else { throw nothingToResume(directory, managers: managers) }
     // This node's own keys, which no other has: a worker is given none of the cluster's.
     let keys = try directory.security.sealingKeys()
-    let made = try await join(try configuration.node(), managers, token, try directory.security.joiningKey())
+    let made = try await join(try configuration.joiningNode(), managers, token, try directory.security.joiningKey())
     guard made.identity.node == configuration.nodeID, made.identity.role == .worker else {
       throw WarrenError(.internalError, "the cluster took this machine in as \(made.identity), not as worker \(configuration.nodeID); join again")
     }

@@ -5,18 +5,26 @@ package struct AddressAllocator {
   private let range: ClusterRange
   private var takenBlocks: Set<IPv4Subnet>
   private var takenLanes: Set<Int>
+  /// Parts of the range that a node uses for something else. They are handed out last.
+  private let avoided: Set<IPv4Subnet>
 
   package init(range: ClusterRange, nodes: some Collection<ClusterNode>) {
     self.range = range
     takenBlocks = Set(nodes.flatMap(\.blocks))
     takenLanes = Set(nodes.compactMap(\.relayLane))
+    let used = nodes.compactMap(\.description.underlay).flatMap { underlay in
+      underlay.routes + underlay.remoteHosts.map { IPv4Subnet(address: $0, prefixLength: 32) }
+    }
+    avoided = Set(used.filter(range.subnet.overlaps))
   }
 
   /// The range for a cluster that has none yet.
   /// - Throws: `failedPrecondition` naming a route that is in the way.
   package static func chooseRange(requested: ClusterRange?, nodes: some Collection<ClusterNode>) throws(WarrenError) -> ClusterRange {
     var conflicts: [String] = []
-    for range in requested.map({ [$0] }) ?? ClusterRange.defaults {
+    let hosts = nodes.flatMap { $0.description.underlay?.remoteHosts ?? [] }
+    let unused = ClusterRange.defaults.filter { !hosts.contains(where: $0.subnet.contains) }
+    for range in requested.map({ [$0] }) ?? unused + ClusterRange.defaults.filter({ !unused.contains($0) }) {
       let overlaps = nodes.compactMap { node in
         node.description.underlay?.routes.first(where: range.subnet.overlaps).map { "\(range) overlaps \($0) of node \(node.id)" }
       }
@@ -28,12 +36,26 @@ package struct AddressAllocator {
       "the cluster network is off; \(conflicts.joined(separator: ", ")); restart a manager with --cluster-range and a free subnet")
   }
 
+  /// Why a node that has no block cannot be given one; nil when it can.
+  package func obstacle(for node: ClusterNode) -> String? {
+    if let obstacle = node.obstacle(to: range) { return obstacle }
+    let taken = Array(takenBlocks) + takenLanes.map(range.lane)
+    for host in node.description.underlay?.remoteHosts ?? [] {
+      guard let subnet = taken.first(where: { $0.contains(host) }) else { continue }
+      return "its DNS server or peer \(host) is in \(subnet), which the cluster uses; "
+        + "restart its daemon once it no longer needs that host"
+    }
+    return nil
+  }
+
   /// Gives the node its first block if nothing is in the way, and makes it a relay or no longer one.
   package mutating func admit(_ node: inout ClusterNode) {
-    if node.blocks.isEmpty, node.obstacle(to: range) == nil { addBlock(to: &node) }
+    if node.blocks.isEmpty, obstacle(for: node) == nil { addBlock(to: &node) }
     let label = node.labels[ClusterNode.relayLabel]
     guard !node.blocks.isEmpty, label == "true" || node.roles.contains(.manager) && label != "false" else { return node.relayLane = nil }
-    guard node.relayLane == nil, let lane = ClusterRange.laneNumbers.first(where: { !takenLanes.contains($0) }) else { return }
+    guard node.relayLane == nil else { return }
+    let free = ClusterRange.laneNumbers.filter { !takenLanes.contains($0) }
+    guard let lane = free.first(where: { !isAvoided(range.lane($0)) }) ?? free.first else { return }
     takenLanes.insert(lane)
     node.relayLane = lane
   }
@@ -57,9 +79,12 @@ package struct AddressAllocator {
     firstFree(in: range.virtualIPs, from: 1, for: service.rawValue) { [0, 255].contains($0.rawValue & 255) || isTaken($0) }
   }
 
+  private func isAvoided(_ subnet: IPv4Subnet) -> Bool { avoided.contains(where: subnet.overlaps) }
+
   @discardableResult
   private mutating func addBlock(to node: inout ClusterNode) -> Bool {
-    guard let block = range.blocks.first(where: { !takenBlocks.contains($0) }) else { return false }
+    let free = range.blocks.filter { !takenBlocks.contains($0) }
+    guard let block = free.first(where: { !isAvoided($0) }) ?? free.first else { return false }
     takenBlocks.insert(block)
     node.blocks.append(block)
     return true

@@ -70,6 +70,8 @@ package actor ClusterRouting {
   /// What the managers need to know about this machine's network.
   func underlay() async -> Underlay {
     var underlay = Underlay(publicKey: publicKey, port: await mesh.report.port, beside: network.configuration)
+    // Once for each daemon: a node must not take over its administrator's address as soon as they log out.
+    underlay.remoteHosts = surveyed?.remoteHosts ?? RemoteHosts.find(nameServers: network.configuration.nameServers)
     if router.peers[node] != nil, let surveyed {
       // They decide only whether a node gets a block. Reporting each change would write to the cluster's log for nothing.
       underlay.routes = surveyed.routes

@@ -1,0 +1,50 @@
+package import ClusterModel
+
+/// Finds the hosts that this machine uses behind its default gateway. Its routes do not show their networks.
+package enum RemoteHosts {
+  private static let privateSubnets = [
+    "10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16", "198.18.0.0/15",
+  ].compactMap { try? IPv4Subnet($0) }
+
+  /// DNS servers and the peers of TCP connections that have private addresses: one for each /24.
+  /// - Parameter nameServers: from `--dns`.
+  package static func find(nameServers: [String]) -> [IPv4Address] {
+    let files = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf", "/run/NetworkManager/no-stub-resolv.conf"]
+    let named = nameServers.compactMap { IPv4Address($0) } + files.map(KernelFile.text).flatMap(servers(in:))
+    let connected = ["/proc/net/tcp", "/proc/net/tcp6"].map(KernelFile.text).flatMap(peers(in:))
+    return select(named + connected.sorted(), routes: HostRoutes.parse(HostRoutes.table()).map(\.subnet))
+  }
+
+  static func select(_ hosts: [IPv4Address], routes: [IPv4Subnet]) -> [IPv4Address] {
+    // A route that is larger than a /8 stands in for a default route.
+    let specific = routes.filter { $0.prefixLength >= 8 }
+    var seen: Set<IPv4Subnet> = []
+    let remote = hosts.filter { host in
+      privateSubnets.contains { $0.contains(host) } && !specific.contains { $0.contains(host) }
+        && seen.insert(IPv4Subnet(address: host, prefixLength: 24)).inserted
+    }
+    // The list is bounded, so the hosts that are most likely to clash come first.
+    let likely = remote.filter { host in ClusterRange.defaults.contains { $0.subnet.contains(host) } }
+    return Array((likely + remote.filter { !likely.contains($0) }).prefix(Underlay.maximumRemoteHosts))
+  }
+
+  static func servers(in resolvConf: String) -> [IPv4Address] {
+    resolvConf.split(whereSeparator: \.isNewline).compactMap { line in
+      let words = line.split(whereSeparator: \.isWhitespace)
+      return words.count > 1 && words[0] == "nameserver" ? IPv4Address(words[1]) : nil
+    }
+  }
+
+  /// - Parameter table: the text of `/proc/net/tcp` or `tcp6`, which has IPv4 peers as mapped addresses.
+  static func peers(in table: String) -> [IPv4Address] {
+    let established = "01"
+    let mappedPrefix = "0000000000000000FFFF0000"
+    return table.split(separator: "\n").compactMap { line in
+      let fields = line.split(separator: " ", maxSplits: 4)
+      guard fields.count > 3, fields[3] == established else { return nil }
+      let host = fields[2].prefix { $0 != ":" }
+      guard host.count == 8 || host.hasPrefix(mappedPrefix) else { return nil }
+      return UInt32(host.suffix(8), radix: 16).map { IPv4Address(rawValue: $0.byteSwapped) }
+    }
+  }
+}
