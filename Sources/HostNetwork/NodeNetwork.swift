@@ -4,11 +4,12 @@ package import Logging
 
 /// The network namespaces, links and addresses of a node's containers, and the firewall around them.
 ///
-/// It keeps no state of its own: what exists is read back from the kernel and from the reservations, so a crash at any
+/// What exists is read back from the kernel and from the reservations, so a crash at any
 /// step leaves nothing that `sweep` does not find.
 package final class NodeNetwork: Sendable {
   package let configuration: NetworkConfiguration
   package let firewall: NodeFirewall
+  package let keeper: LinkKeeper
   let links: TaskLinks
   let reservations: AddressReservations
   let logger: Logger
@@ -18,6 +19,7 @@ package final class NodeNetwork: Sendable {
     self.logger = logger
     firewall = NodeFirewall(configuration: configuration, logger: logger)
     links = TaskLinks(configuration: configuration)
+    keeper = LinkKeeper(links: links, logger: logger)
     reservations = AddressReservations(directory: "\(configuration.stateDirectory)/\(configuration.bridge)")
   }
 
@@ -52,6 +54,7 @@ package final class NodeNetwork: Sendable {
         if wanted == nil { return try links.addBridged(address, to: namespace) }
         try links.addRouted(address, fixed: fixed, to: namespace)
       }
+      await keeper.keep(namespace, address: address, fixed: fixed)
       logger.trace("network.connected", metadata: ["id": "\(id)", "address": "\(address)"])
       return address
     } catch  where !(error is WarrenError || error is CancellationError) {
@@ -59,15 +62,11 @@ package final class NodeNetwork: Sendable {
     }
   }
 
-  /// Gives the node its own addresses in the cluster network.
-  package func join(_ range: ClusterRange, blocks: [IPv4Subnet]) async throws {
-    try await offloaded { [links] in try links.join(range, blocks: blocks) }
-  }
-
   /// Removes the container's ports, link, address and namespace. Fine when part or all of it is gone.
   package func detach(_ id: String) async throws {
     try await firewall.withdraw(id)
     let (address, path) = (addresses[id], namespacePath(id))
+    await keeper.forget(path)
     if let address { await UDPFlows.forget(to: address.description) }
     let exists = FileManager.default.fileExists(atPath: path)
     // A crash between making the file and mounting the namespace on it leaves a plain file.
@@ -129,6 +128,7 @@ package final class NodeNetwork: Sendable {
   /// Removes whatever is attached, the node's rules and its bridge: for taking Warren off a machine, and for changing its
   /// network.
   package func remove() async throws {
+    await keeper.leave()
     for id in list() { try await detach(id) }
     try await removeStrayLinks(of: inventory())
     try await firewall.remove()

@@ -12,6 +12,8 @@ struct TaskLinks: Sendable {
   private static let gatewayHardwareAddress: [UInt8] = [0x02, 0x77, 0, 0, 0, 1]
   /// Above that of the route over the mesh.
   private static let fallbackMetric: UInt32 = 4000
+  /// The node sizes its packets by this route, before it knows that the backend is behind the tunnel.
+  private static let virtualIPMTU = 1280
 
   let configuration: NetworkConfiguration
   private var names: LinkNames { configuration.links }
@@ -19,13 +21,12 @@ struct TaskLinks: Sendable {
   func addRouted(_ address: IPv4Address, fixed: [IPv4Address], to namespace: String) throws {
     let (node, name) = (try RoutingSocket(), names.task(address))
     let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
-    try node.add(LinkAddress(address: gateway), to: try bridge(node))
     try addVeth(name, to: namespace, hardwareAddress: Self.gatewayHardwareAddress, bridge: nil, node)
     // The container must not reach the node past the IPv4 rules, or advertise routes to it.
     try? KernelFile.set("net/ipv6/conf/\(name)/disable_ipv6", to: "1")
     // For ports that are published on 127.0.0.1. The rules' guard chain keeps the container itself off that address.
     try KernelFile.set("net/ipv4/conf/\(name)/route_localnet", to: "1")
-    try node.add(.init(destination: IPv4Subnet(address: address, prefixLength: 32), link: try node.bringUp(name), source: gateway))
+    try addRoute(to: address, node)
     let container = try RoutingSocket(in: namespace)
     let link = try container.bringUp("eth0")
     // Programs and the kernel take the first for the container's own.
@@ -34,16 +35,51 @@ struct TaskLinks: Sendable {
     try container.add(Self.defaultRoute(link, via: gateway))
   }
 
+  /// Leaves the container's side alone if the link still exists: a VPN container has routes of its own.
+  func repairRouted(_ address: IPv4Address, fixed: [IPv4Address], in namespace: String) throws {
+    let node = try RoutingSocket()
+    if node.index(of: names.task(address)) == nil { return try addRouted(address, fixed: fixed, to: namespace) }
+    try addRoute(to: address, node)
+  }
+
+  private func addRoute(to address: IPv4Address, _ node: RoutingSocket) throws {
+    let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
+    try node.add(LinkAddress(address: gateway), to: try bridge(node))
+    let link = try node.bringUp(names.task(address))
+    try node.add(.init(destination: IPv4Subnet(address: address, prefixLength: 32), link: link, source: gateway))
+  }
+
+  /// - Returns: whether the container's link was missing, down, or off the bridge.
+  func repairBridged(_ address: IPv4Address, in namespace: String) throws -> Bool {
+    let node = try RoutingSocket()
+    let bridge = try bridge(node)
+    // The CNI plugin named the node's end at random.
+    guard let port = try RoutingSocket(in: namespace).link(named: "eth0").flatMap({ node.link(at: $0.peer) }) else {
+      try addBridged(address, to: namespace)
+      return true
+    }
+    if port.isUp, port.master == bridge { return false }
+    try node.attach(port.name, toBridge: bridge)
+    try enable(port: port.name, node)
+    // A new bridge lacks what `NodeFirewall` has set for ports on 127.0.0.1.
+    try KernelFile.set("net/ipv4/conf/\(names.bridge)/route_localnet", to: "1")
+    return true
+  }
+
   func addBridged(_ address: IPv4Address, to namespace: String) throws {
     let (node, name) = (try RoutingSocket(), names.bridgePort(address))
     try addVeth(name, to: namespace, hardwareAddress: [0x06, 0x77] + address.bytes, bridge: try bridge(node), node)
-    // So that a container reaches its own published port.
-    try? "1".write(toFile: "/sys/class/net/\(name)/brport/hairpin_mode", atomically: false, encoding: .utf8)
-    _ = try node.bringUp(name)
+    try enable(port: name, node)
     let container = try RoutingSocket(in: namespace)
     let link = try container.bringUp("eth0")
     try container.add(LinkAddress(address: address, prefixLength: configuration.subnet.prefixLength), to: link)
     try container.add(Self.defaultRoute(link, via: configuration.subnet.gateway))
+  }
+
+  private func enable(port name: String, _ node: RoutingSocket) throws {
+    // So that a container reaches its own published port.
+    try? "1".write(toFile: "/sys/class/net/\(name)/brport/hairpin_mode", atomically: false, encoding: .utf8)
+    _ = try node.bringUp(name)
   }
 
   /// - Parameter namespace: nil when it is gone.
@@ -54,13 +90,21 @@ struct TaskLinks: Sendable {
     for name in [names.task(address), names.bridgePort(address)] { try RoutingSocket().deleteLink(name) }
   }
 
-  /// Gives the node its addresses in the cluster network, and a route for the range that is there without a mesh, too:
-  /// the node needs one to reach a virtual IP, and the range must never take the default route.
-  func join(_ range: ClusterRange, blocks: [IPv4Subnet]) throws {
+  /// Gives the node its addresses in the cluster network, and routes that are there without a mesh, too: the node needs
+  /// one to reach a virtual IP, and packets for a task must never take the default route.
+  /// - Returns: whether a route was missing.
+  @discardableResult
+  func join(_ routes: NodeRoutes) throws -> Bool {
     let node = try RoutingSocket()
     let link = try bridge(node)
-    try node.setAddresses(Set(blocks.map { LinkAddress(address: $0.gateway) } + [bridgeAddress]), of: names.bridge, index: link)
-    try node.add(.init(destination: range.subnet, link: link, source: blocks.first?.gateway, metric: Self.fallbackMetric))
+    let addresses = routes.blocks.map { LinkAddress(address: $0.gateway) } + [bridgeAddress]
+    try node.setAddresses(Set(addresses), of: names.bridge, index: link)
+    let wanted = routes.subnets.union(routes.virtualIPs).map { subnet in
+      RoutingSocket.Route(
+        destination: subnet, link: link, source: routes.blocks.first?.gateway, metric: Self.fallbackMetric,
+        mtu: routes.virtualIPs.contains(subnet) ? Self.virtualIPMTU : nil)
+    }
+    return try node.setRoutes(Set(wanted), of: link)
   }
 
   private var bridgeAddress: LinkAddress { LinkAddress(address: configuration.subnet.gateway, prefixLength: configuration.subnet.prefixLength) }
@@ -71,7 +115,7 @@ struct TaskLinks: Sendable {
     let hardwareAddress = [0x06, 0x77] + configuration.subnet.gateway.bytes
     do { try node.addLink(names.bridge, kind: "bridge", hardwareAddress: hardwareAddress) } catch  where error.code == EEXIST {}
     let link = try node.bringUp(names.bridge)
-    try node.add(bridgeAddress, to: link)
+    try node.addIfMissing(bridgeAddress, to: link)
     return link
   }
 

@@ -114,6 +114,13 @@ package actor Mesh {
     events.continuation.yield(.tick)
   }
 
+  /// Puts back the device's routes, which the kernel removes with the node's address.
+  package func repair() {
+    isConfigured = false
+    nextOpening = .zero
+    events.continuation.yield(.tick)
+  }
+
   /// Tells the peers what serves here, and which of their tasks this node's rules lead to.
   package func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>]) {
     let now = now
@@ -252,7 +259,7 @@ package actor Mesh {
     perform(paths?.tick(present.mapValues(\.reading), now: now) ?? [])
     guard let paths else { return }
     let mtus = plan.peers.values.flatMap { peer in peer.blocks.map { ($0, paths.mtu(to: peer.id)) } }
-    try link?.setMTUs(Dictionary(mtus) { $1 }, source: plan.own.address)
+    try link?.setMTUs(Dictionary(mtus) { $1 }, plan)
     // Only what the view does not say, so that an idle node writes nothing.
     let learned = paths.surroundings.remembered.filter { plan.peers[$0.key]?.hosts.contains($0.value.host) == false }
     if exchange(&savedEndpoints, with: learned) != learned { try? MeshSurroundings.save(learned, to: settings.endpointsFile) }

@@ -69,16 +69,11 @@ struct MeshLink {
       if change.endpoint != nil || change.allowedIPs != nil || change.keepaliveSeconds != nil { changes.append(change) }
     }
     let routing = try RoutingSocket()
-    // Where a manager and a worker share a machine, the worker's routes win. So the manager's addresses have no prefix,
-    // which would bring a route of its own.
-    let metric: UInt32 = settings.isRelayOnly ? 5000 : 0
-    let lanes = plan.laneAddresses
-    let bare = Set((lanes.map(\.address) + [plan.own.address]).map { LinkAddress(address: $0) })
-    try routing.setAddresses(settings.isRelayOnly ? bare : lanes, of: settings.device, index: index)
-    try routing.add(.init(destination: plan.range.subnet, link: index, source: plan.own.address, metric: metric))
-    for lane in lanes where settings.isRelayOnly {
-      try routing.add(.init(destination: lane.subnet, link: index, source: lane.address, metric: metric))
-    }
+    if routing.link(named: settings.device)?.isUp == false { _ = try routing.bringUp(settings.device) }
+    // A manager's addresses have no prefix, whose route would compete with a worker's on the same machine.
+    let bare = Set((plan.laneAddresses.map(\.address) + [plan.own.address]).map { LinkAddress(address: $0) })
+    try routing.setAddresses(settings.isRelayOnly ? bare : plan.laneAddresses, of: settings.device, index: index)
+    try setRoutes(plan)
     try device.apply(changes)
   }
 
@@ -94,18 +89,25 @@ struct MeshLink {
     try device.apply([WireGuardChange(publicKey: peer.publicKey, removes: true), addition])
   }
 
-  /// Gives the blocks of peers with a smaller MTU routes of their own. TCP's segment size is clamped to the route.
-  mutating func setMTUs(_ mtus: [IPv4Subnet: Int], source: IPv4Address) throws {
+  /// Lowers the MTU of the routes to these blocks. TCP's segment size is clamped to the route.
+  mutating func setMTUs(_ mtus: [IPv4Subnet: Int], _ plan: MeshPlan) throws {
     guard !settings.isRelayOnly, mtus != routeMTUs else { return }
-    let routing = try RoutingSocket()
-    for block in Set(mtus.keys).union(routeMTUs.keys) where mtus[block] != routeMTUs[block] {
-      if let size = mtus[block], size < mtu {
-        try routing.add(.init(destination: block, link: index, source: source, mtu: size))
-      } else {
-        try routing.deleteRoute(to: block, link: index)
-      }
-      routeMTUs[block] = mtus[block]
+    routeMTUs = mtus
+    try setRoutes(plan)
+  }
+
+  /// Only for what the cluster has handed out: the rest of its range may be in use behind the default gateway.
+  private func setRoutes(_ plan: MeshPlan) throws {
+    let subnets = plan.range.subnets(of: [plan.own] + plan.peers.values).subtracting(plan.own.blocks)
+    // The kernel's route for a lane address wins. Where a manager and a worker share a machine, the worker's do.
+    let metric: UInt32 = settings.isRelayOnly ? 5000 : 1
+    let laneAddresses = plan.laneAddresses.map(\.address)
+    let routes = subnets.map { subnet in
+      let size = routeMTUs[subnet].flatMap { $0 < mtu ? $0 : nil }
+      let source = laneAddresses.first { subnet.contains($0) } ?? plan.own.address
+      return RoutingSocket.Route(destination: subnet, link: index, source: source, metric: metric, mtu: size)
     }
+    try RoutingSocket().setRoutes(Set(routes), of: index)
   }
 
   private static func addition(of peer: MeshPeer, at endpoint: HostPort?, _ plan: MeshPlan) -> WireGuardChange {

@@ -12,12 +12,13 @@ package struct RelayRules: Sendable {
   /// Writes nothing while they are in place.
   package func install(_ range: ClusterRange) async throws {
     try await ForwardPolicy(relay: device).allow()
-    if try await Tool.run("nft", ["list", "table", "ip", device]).text.contains("\(range.lanes)") { return }
+    let relaying = "oifname \"\(device)\" ip saddr \(range.lanes) ip daddr \(range.lanes)"
+    if try await Tool.run("nft", ["list", "table", "ip", device]).text.contains(relaying) { return }
     let rules = """
       table ip \(device) {
         chain forward {
           type filter hook forward priority 0; policy accept;
-          iifname "\(device)" ip saddr \(range.lanes) ip daddr \(range.lanes) meta l4proto udp accept
+          iifname "\(device)" \(relaying) meta l4proto udp accept
           iifname "\(device)" drop
           oifname "\(device)" drop
         }

@@ -14,17 +14,33 @@ struct RoutingSocket {
     var mtu: Int?
   }
 
+  struct Link {
+    var index: Int32
+    var name: String
+    var isUp: Bool
+    /// The bridge that it is a port of; 0 for none.
+    var master: Int32
+    /// The index of a veth's other end, in that end's namespace.
+    var peer: Int32
+  }
+
+  private static let mainTable: UInt8 = 254
+  /// `RTPROT_STATIC`. The kernel and `ip route` mark their routes otherwise.
+  private static let staticProtocol: UInt8 = 4
+
   private typealias Attribute = NetlinkAttribute
 
   private enum Request {
     static let (newLink, deleteLink, getLink): (UInt16, UInt16, UInt16) = (16, 17, 18)
     static let (newAddress, deleteAddress): (UInt16, UInt16) = (20, 21)
     static let (newRoute, deleteRoute, newNeighbour): (UInt16, UInt16, UInt16) = (24, 25, 28)
+    static let getRoute: UInt16 = 26
   }
 
   private enum LinkField {
     static let (address, name, mtu, master): (UInt16, UInt16, UInt16, UInt16) = (1, 3, 4, 10)
     static let (info, namespace): (UInt16, UInt16) = (18, 28)
+    static let otherEnd: UInt16 = 5
     /// Inside `info`.
     static let (kind, data): (UInt16, UInt16) = (1, 2)
     /// Inside a veth's `data`.
@@ -43,8 +59,27 @@ struct RoutingSocket {
   init(in namespace: String? = nil) throws(SystemError) { socket = try NetlinkSocket(.route, in: namespace) }
 
   /// Nil when there is no such link.
-  func index(of name: String) -> Int32? {
-    (try? socket.request(Request.getLink, [], Self.link(name)))?.first.map { Int32(nativeBytes: $0.dropFirst(4)) }
+  func index(of name: String) -> Int32? { link(named: name)?.index }
+
+  func link(named name: String) -> Link? { link(matching: Self.link(name)) }
+
+  func link(at index: Int32) -> Link? {
+    link(matching: UInt32(0).nativeBytes + index.nativeBytes + UInt64(0).nativeBytes)
+  }
+
+  private func link(matching request: [UInt8]) -> Link? {
+    guard let reply = (try? socket.request(Request.getLink, [], request))?.first else { return nil }
+    let fields = Attribute.byType(reply.dropFirst(16))
+    return Link(
+      index: Int32(nativeBytes: reply.dropFirst(4)),
+      name: String(decoding: fields[LinkField.name]?.dropLast() ?? [], as: UTF8.self),
+      isUp: UInt32(nativeBytes: reply.dropFirst(8)) & UInt32(IFF_UP) != 0,
+      master: Int32(nativeBytes: fields[LinkField.master] ?? []),
+      peer: Int32(nativeBytes: fields[LinkField.otherEnd] ?? []))
+  }
+
+  func attach(_ name: String, toBridge bridge: Int32) throws(SystemError) {
+    try socket.request(Request.newLink, [], Self.link(name) + Attribute.number(LinkField.master, bridge))
   }
 
   /// Makes a link that needs no settings: a `bridge` or a `wireguard` device.
@@ -81,6 +116,16 @@ struct RoutingSocket {
     try socket.request(Request.newAddress, [.create, .replace], Self.encode(address, link))
   }
 
+  /// Adds the address and the route to its subnet. Unlike `add`, it notifies no other program if both are there.
+  func addIfMissing(_ address: LinkAddress, to link: Int32) throws(SystemError) {
+    var route = Self.encode(Route(destination: address.subnet, link: link, source: address.address))
+    // RTPROT_KERNEL, as in the route that comes with the address.
+    route[5] = 2
+    for (type, payload) in [(Request.newAddress, Self.encode(address, link)), (Request.newRoute, route)] {
+      do { try socket.request(type, [.create, .exclusive], payload) } catch  where error.code == EEXIST {}
+    }
+  }
+
   func delete(_ address: LinkAddress, from link: Int32) throws(SystemError) {
     do { try socket.request(Request.deleteAddress, [], Self.encode(address, link)) } catch  where error.code == EADDRNOTAVAIL {}
   }
@@ -88,10 +133,42 @@ struct RoutingSocket {
   /// Replaces a route with the same destination and metric.
   func add(_ route: Route) throws(SystemError) { try socket.request(Request.newRoute, [.create, .replace], Self.encode(route)) }
 
-  /// Fine when it is gone already.
-  func deleteRoute(to destination: IPv4Subnet, link: Int32) throws(SystemError) {
-    let route = Self.encode(Route(destination: destination, link: link))
-    do { try socket.request(Request.deleteRoute, [], route) } catch  where error.code == ESRCH {}
+  /// The routes of the kind that `add` makes, without those over a gateway.
+  func routes() throws(SystemError) -> Set<Route> {
+    let clonedFlag: UInt32 = 0x200
+    var routes: Set<Route> = []
+    for reply in try socket.request(Request.getRoute, .dump, [UInt8(AF_INET)] + [UInt8](repeating: 0, count: 11)) {
+      // struct rtmsg. A cloned route is a cached path MTU.
+      let header = Array(reply.prefix(12))
+      guard header.count == 12, header[4] == Self.mainTable, header[5] == Self.staticProtocol,
+        UInt32(nativeBytes: header[8...]) & clonedFlag == 0
+      else { continue }
+      let fields = Attribute.byType(reply.dropFirst(12))
+      guard let destination = fields[RouteField.destination], fields[RouteField.gateway] == nil else { continue }
+      var route = Route(
+        destination: IPv4Subnet(address: IPv4Address(bytes: destination), prefixLength: Int(header[1])),
+        link: Int32(nativeBytes: fields[RouteField.link] ?? []))
+      route.source = fields[RouteField.source].map { IPv4Address(bytes: $0) }
+      route.metric = UInt32(nativeBytes: fields[RouteField.priority] ?? [])
+      route.mtu = Attribute.byType(fields[RouteField.metrics])[RouteField.mtu].map { Int(UInt32(nativeBytes: $0)) }
+      routes.insert(route)
+    }
+    return routes
+  }
+
+  /// Gives the link exactly these routes. New ones come first, so that no destination is without one meanwhile.
+  /// - Returns: whether one was missing.
+  @discardableResult
+  func setRoutes(_ wanted: Set<Route>, of link: Int32) throws(SystemError) -> Bool {
+    var present = try routes()
+    let missing = wanted.subtracting(present)
+    for route in missing { try add(route) }
+    // Some were replaced, and a request to delete one of those could match its replacement.
+    if !missing.isEmpty { present = try routes() }
+    for route in present.subtracting(wanted) where route.link == link {
+      do { try socket.request(Request.deleteRoute, [], Self.encode(route)) } catch  where error.code == ESRCH {}
+    }
+    return !missing.isEmpty
   }
 
   func addPermanentNeighbour(_ address: IPv4Address, hardwareAddress: [UInt8], link: Int32) throws(SystemError) {
@@ -112,7 +189,9 @@ struct RoutingSocket {
   }
 
   private static func encode(_ route: Route) -> [UInt8] {
-    let (mainTable, staticProtocol, linkScope, unicast, onLink): (UInt8, UInt8, UInt8, UInt8, UInt32) = (254, 4, 253, 1, 4)
+    let linkScope: UInt8 = 253
+    let unicast: UInt8 = 1
+    let onLink: UInt32 = 4
     let isDirect = route.gateway == nil
     // struct rtmsg.
     var bytes = [UInt8(AF_INET), UInt8(route.destination.prefixLength), 0, 0, mainTable, staticProtocol, isDirect ? linkScope : 0, unicast]

@@ -38,12 +38,16 @@ struct ClusterLayout {
     let maps = translations.flatMap { ["\($0)_destinations", "\($0)_sources"] }
     let destinations = translations.map { "ip saddr @\($0) dnat to ip daddr map @\($0)_destinations; " }
     let sources = translations.map { "ip daddr @\($0) snat to ip saddr map @\($0)_sources; " }
+    // The rest of the range may be in use behind the default gateway.
+    let inCluster = "& 255.255.255.0 @blocks"
+    let outside = "& 255.255.255.0 != @blocks"
     return """
       table ip \(name) {
         map services { type ipv4_addr : verdict; }
         map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
         map senders { type ipv4_addr : verdict; }
         map receivers { type ipv4_addr : verdict; }
+        set blocks { type ipv4_addr; }
         set idle { type ipv4_addr; }
         set confined { type ipv4_addr; }
         set hairpins { type ipv4_addr . ipv4_addr; }
@@ -57,7 +61,7 @@ struct ClusterLayout {
           iifname \(tasks) fib saddr . iif oif missing drop
           iifname \(tasks) ip daddr 127.0.0.0/8 drop
           iifname \(mesh) ip daddr != \(range) drop
-          iifname != \(tasks) iifname != { \(mesh), "lo" } ip saddr \(range) drop
+          iifname != \(tasks) iifname != { \(mesh), "lo" } ip saddr \(inCluster) drop
         }
         chain prerouting {
           type nat hook prerouting priority -100; policy accept;
@@ -84,21 +88,21 @@ struct ClusterLayout {
           ct state established,related accept
           iifname \(tasks) ip daddr @idle goto refuse
           iifname \(mesh) ip daddr @idle goto refuse
-          ip daddr \(range.virtualIPs) drop
+          oifname "\(links.bridge)" ip daddr \(range.virtualIPs) drop
           ct status dnat ct original ip daddr != \(range.virtualIPs) accept
-          iifname \(tasks) ip daddr != \(range) ip saddr != @confined accept
+          iifname \(tasks) oifname != \(mesh) ip daddr \(outside) ip saddr != @confined accept
           iifname \(tasks) ip saddr vmap @senders
           iifname \(tasks) drop
           iifname \(mesh) ip daddr . meta l4proto . th dport @open accept
           iifname \(mesh) ip daddr vmap @receivers
-          iifname \(mesh) ip saddr \(range.lanes) ip daddr \(range.lanes) meta l4proto udp accept
+          iifname \(mesh) oifname \(mesh) ip saddr \(range.lanes) ip daddr \(range.lanes) meta l4proto udp accept
           iifname \(mesh) drop
           oifname \(tasks) drop
           oifname \(mesh) drop
         }
         chain egress {
           type filter hook postrouting priority 0; policy accept;
-          ip daddr \(range) oifname != \(tasks) oifname != { \(mesh), "lo" } drop
+          ip daddr \(inCluster) oifname != \(tasks) oifname != { \(mesh), "lo" } drop
         }
         chain postrouting {
           type nat hook postrouting priority 100; policy accept;
@@ -106,7 +110,7 @@ struct ClusterLayout {
           oifname \(tasks) jump from_fixed
           oifname \(tasks) ip saddr 127.0.0.0/8 snat to \(node)
           oifname \(mesh) ct status dnat ip saddr != \(own) snat to \(node)
-          ip saddr \(own) ip daddr != \(range) masquerade
+          ip saddr \(own) ip daddr \(outside) masquerade
         }
       }
 

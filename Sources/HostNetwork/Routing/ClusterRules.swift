@@ -19,6 +19,8 @@ struct ClusterRules {
   /// Those of them that have fixed addresses.
   private var fixedRoutes: [ServiceID: ServiceRoute] = [:]
   private var fixed = FixedAddresses()
+  /// The blocks and lanes of all nodes.
+  private(set) var subnets: Set<IPv4Subnet> = []
   /// How many routes want each element: tasks with the host's network share their address.
   private var wanted: [Element: Int] = [:]
   /// The elements that were touched since the last script, and whether the kernel has them.
@@ -69,6 +71,10 @@ struct ClusterRules {
       for route in routes.values { count(route, 1) }
     }
     count(elements(of: fixed), 1)
+    let counted = fits ? subnets : []
+    subnets = update.subnets
+    count(counted.subtracting(subnets).flatMap(Self.elements(covering:)), -1)
+    count(subnets.subtracting(counted).flatMap(Self.elements(covering:)), 1)
     return departed
   }
 
@@ -99,6 +105,13 @@ struct ClusterRules {
       let before = wanted[element] ?? 0
       if isWritten, touched[element] == nil { touched[element] = before > 0 }
       wanted[element] = before + step > 0 ? before + step : nil
+    }
+  }
+
+  /// One for each /24: a plain set is faster to change than a set of intervals.
+  private static func elements(covering subnet: IPv4Subnet) -> [Element] {
+    stride(from: 0, to: subnet.count, by: 256).map { offset in
+      Element(set: "blocks", key: "\(IPv4Subnet(address: subnet[offset], prefixLength: 24).network)")
     }
   }
 

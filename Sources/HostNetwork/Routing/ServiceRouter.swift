@@ -31,6 +31,8 @@ package struct RoutingUpdate: Sendable {
   package var node: NodeID
   package var range: ClusterRange
   package var blocks: [IPv4Subnet]
+  /// The blocks and lanes of all nodes.
+  var subnets: Set<IPv4Subnet> = []
   /// An empty route is a service that is gone.
   package var routes: [ServiceID: ServiceRoute]
 }
@@ -62,6 +64,15 @@ package struct ServiceRouter: Sendable {
 
   /// The addresses of all tasks that this node could lead to, by their node.
   package var known: [NodeID: Set<IPv4Address>] { byNode.mapValues { Set($0.values.map(\.address)) } }
+
+  /// Nil while the node is outside the cluster network.
+  package var nodeRoutes: NodeRoutes? {
+    guard let range, let own = peers[node] else { return nil }
+    let virtualIPs =
+      services.count > NodeRoutes.maximumVirtualIPs
+      ? [range.virtualIPs] : services.values.map { IPv4Subnet(address: $0.virtualIP, prefixLength: 32) }
+    return NodeRoutes(blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
+  }
 
   package func knows(_ task: TaskID) -> Bool { byNode[node]?[task] != nil }
 
@@ -114,7 +125,8 @@ package struct ServiceRouter: Sendable {
     for route in routes.values {
       for new in route.backends where !new.hasHostNetwork { inUse[new.node, default: []].insert(new.address) }
     }
-    return RoutingUpdate(node: node, range: range, blocks: own.blocks, routes: routes)
+    let subnets = range.subnets(of: peers.values)
+    return RoutingUpdate(node: node, range: range, blocks: own.blocks, subnets: subnets, routes: routes)
   }
 
   private func route(of service: ServiceID) -> ServiceRoute {

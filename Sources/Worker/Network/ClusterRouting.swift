@@ -20,7 +20,6 @@ package actor ClusterRouting {
   private var attached: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
-  private var joined: (range: ClusterRange, blocks: [IPv4Subnet])?
   /// Nothing is written before the node's containers are known.
   private var isRestored = false
   private var lastPass: Task<Void, any Error>?
@@ -161,6 +160,11 @@ package actor ClusterRouting {
     work.continuation.yield()
   }
 
+  /// Call it at a steady interval.
+  func tick(linksWereRepaired: Bool) async {
+    if linksWereRepaired { await mesh.repair() }
+  }
+
   func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
 
   /// Takes the network off a machine that is no longer a node.
@@ -189,9 +193,7 @@ package actor ClusterRouting {
   }
 
   private func join() async throws {
-    guard let range = router.range, let blocks = router.peers[node]?.blocks, joined?.range != range || joined?.blocks != blocks else { return }
-    try await network.join(range, blocks: blocks)
-    joined = (range, blocks)
+    if let routes = router.nodeRoutes { try await network.keeper.join(routes) }
   }
 
   private func route(isDeferred: Bool) async throws {
@@ -202,8 +204,12 @@ package actor ClusterRouting {
     router.setAttached(Set(attached.values).union(addresses))
     if let update = router.takeUpdate() {
       let inUse = router.inUse
+      // The rules come before the names: a virtual IP that they lack would be sent to the default gateway.
+      do { try await network.firewall.apply(update, isDeferred: isDeferred) } catch {
+        await resolver.apply(update)
+        throw error
+      }
       await resolver.apply(update)
-      try await network.firewall.apply(update, isDeferred: isDeferred)
       // After the rules: a peer stops a task as soon as it is in use nowhere.
       if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse) }
     }

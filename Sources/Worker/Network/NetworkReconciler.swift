@@ -13,6 +13,8 @@ package struct NetworkReconciler: NodeReconciler {
     package var namesInterval: Duration? = .seconds(5)
     /// How often it is looked whether a firewall has cut containers off; nil for never.
     package var firewallInterval: Duration? = .seconds(30)
+    /// How often links, routes, reserved ports and silent peers are checked; nil for never.
+    package var upkeepInterval: Duration? = .seconds(5)
 
     package init(node: NodeID, filesDirectory: String) {
       self.node = node
@@ -65,6 +67,9 @@ package struct NetworkReconciler: NodeReconciler {
       if let interval = configuration.firewallInterval {
         group.addTask { while (try? await clock.sleep(for: interval)) != nil { await reopenFirewall() } }
       }
+      if let interval = configuration.upkeepInterval {
+        group.addTask { repeat { await upkeep() } while (try? await clock.sleep(for: interval)) != nil }
+      }
       await network.firewall.watch()
     }
   }
@@ -75,6 +80,11 @@ package struct NetworkReconciler: NodeReconciler {
     for container in running.filter(\.isServing).map(\.container) {
       guard let address = addresses[container.id] else { continue }
       published[container.id] = PublishedTask(address: address.description, ports: container.task.spec.bridgedPorts)
+    }
+    for container in running.map(\.container) {
+      guard let address = addresses[container.id] else { continue }
+      let namespace = network.namespacePath(container.id)
+      await network.keeper.keep(namespace, address: address, fixed: container.task.spec.fixedAddresses)
     }
     let writeRules: @Sendable () async throws -> Void = { [published] in
       try await network.restore(published: published)
@@ -188,6 +198,11 @@ package struct NetworkReconciler: NodeReconciler {
     // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the wait.
     if let address { try await cluster?.drain(address, isPatient: container.task.desiredState != .running) }
     if hadPorts || address != nil { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
+  }
+
+  private func upkeep() async {
+    let wereRepaired = await network.keeper.repair()
+    await cluster?.tick(linksWereRepaired: wereRepaired)
   }
 
   /// Undoes what a firewall that was started or reloaded has done to containers. Cheap when there was none.

@@ -63,6 +63,7 @@ struct NetworkReconcilerFixture: Sendable {
     var configuration = NetworkReconciler.Configuration(node: "n1", filesDirectory: filesDirectory)
     configuration.namesInterval = upkeepInterval
     configuration.firewallInterval = upkeepInterval
+    configuration.upkeepInterval = upkeepInterval
     return NetworkReconciler(configuration, network: network, cluster: routing, clock: clock, logger: logger)
   }
 

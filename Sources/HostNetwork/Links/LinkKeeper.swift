@@ -1,0 +1,76 @@
+package import ClusterModel
+import Logging
+
+/// Knows which links, addresses and routes the node should have, and puts back what another program has removed.
+///
+/// No method suspends, so a repair cannot bring back the link of a container that was forgotten.
+package actor LinkKeeper {
+  private struct Container {
+    var address: IPv4Address
+    var fixed: [IPv4Address]
+  }
+
+  private let executor = QueueExecutor("warren.links")
+  package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+  private let links: TaskLinks
+  private let logger: Logger
+  private var routes: NodeRoutes?
+  /// By the path of their network namespace.
+  private var containers: [String: Container] = [:]
+  /// What the last pass could not repair. Each is logged once.
+  private var failed: Set<String> = []
+
+  init(links: TaskLinks, logger: Logger) {
+    self.links = links
+    self.logger = logger
+  }
+
+  /// Gives the node its addresses and routes in the cluster network.
+  package func join(_ new: NodeRoutes) throws {
+    guard new != routes else { return }
+    try links.join(new)
+    routes = new
+  }
+
+  /// Keeps the link of a container that is connected.
+  package func keep(_ namespace: String, address: IPv4Address, fixed: [IPv4Address]) {
+    containers[namespace] = Container(address: address, fixed: fixed)
+  }
+
+  func forget(_ namespace: String) { containers[namespace] = nil }
+
+  func leave() { routes = nil }
+
+  /// Writes nothing while all is in place.
+  /// - Returns: whether it has repaired something.
+  @discardableResult
+  package func repair() -> Bool {
+    if routes == nil, containers.isEmpty { return false }
+    let failedBefore = exchange(&failed, with: [])
+    var repaired: [String] = []
+    func attempt(_ name: String, _ repair: () throws -> Bool) {
+      do {
+        if try repair() { repaired.append(name) }
+      } catch {
+        failed.insert(name)
+        if failedBefore.contains(name) { return }
+        logger.error("network.link-not-repaired", metadata: ["link": "\(name)", "error": "\(error)"])
+      }
+    }
+    if let routes { attempt(links.configuration.bridge) { try links.join(routes) } }
+    guard let routed = try? Set(RoutingSocket().routes().map(\.destination)) else { return !repaired.isEmpty }
+    for (namespace, container) in containers {
+      let address = container.address
+      attempt(address.description) {
+        if links.configuration.subnet.contains(address) { return try links.repairBridged(address, in: namespace) }
+        // The kernel removes this route with the link or its source address, and when the link goes down.
+        if routed.contains(IPv4Subnet(address: address, prefixLength: 32)) { return false }
+        try links.repairRouted(address, fixed: container.fixed, in: namespace)
+        return true
+      }
+    }
+    if repaired.isEmpty { return false }
+    logger.warning("network.links-repaired", metadata: ["links": "\(repaired.joined(separator: ","))"])
+    return true
+  }
+}

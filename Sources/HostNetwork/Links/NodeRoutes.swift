@@ -1,0 +1,13 @@
+import ClusterModel
+
+/// The part of the cluster's range that a node takes away from its default gateway.
+package struct NodeRoutes: Equatable, Sendable {
+  /// With more services than this, one route covers all virtual IPs.
+  static let maximumVirtualIPs = 512
+
+  /// The node's own.
+  var blocks: [IPv4Subnet]
+  /// The blocks and lanes of all nodes.
+  var subnets: Set<IPv4Subnet>
+  var virtualIPs: Set<IPv4Subnet>
+}
