@@ -13,6 +13,9 @@ package actor NodeFirewall {
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
+  /// The ports of each container, whether it serves or not.
+  private var containerPorts: [String: [PublishedPort]] = [:]
+  private var reservations = PortReservations()
   private var cluster: ClusterRules
   /// The table of ports has to be written.
   private var havePortsChanged = false
@@ -30,6 +33,29 @@ package actor NodeFirewall {
     portRules = PortRules(table: configuration.table, bridge: configuration.bridge, subnet: configuration.subnet.description)
     forwarding = Forwarding(own: configuration.links)
     cluster = ClusterRules(configuration)
+  }
+
+  /// Keeps other programs from binding a container's ports. No ports end its reservation.
+  package func reserve(_ ports: [PublishedPort], for id: String) {
+    let new = ports.isEmpty ? nil : ports
+    if exchange(&containerPorts[id], with: new) != new { updateReservations() }
+  }
+
+  /// Reserves the ports that another program had when they were last tried.
+  package func retryReservations() { if !reservations.failures.isEmpty { updateReservations() } }
+
+  /// For a daemon that stops, or goes on in another role.
+  package func closeReservations() { reservations = PortReservations() }
+
+  private func updateReservations() {
+    let known = reservations.failures
+    reservations.reserve(Array(containerPorts.values.joined()) + remote.values.joined().flatMap(\.ports))
+    let new = reservations.failures.filter { known[$0.key] == nil }
+    guard let (port, error) = new.first else { return }
+    let reason = HostPorts.holder(of: port).map { "\($0) has it, and gets no traffic" } ?? "\(error)"
+    logger.warning(
+      "network.port-not-reserved",
+      metadata: ["port": "\(port.hostPort)/\(port.transport)", "count": "\(new.count)", "reason": "\(reason)"])
   }
 
   /// Leads the ports to the task unless another has one of them. Returns whether it did.
@@ -73,6 +99,7 @@ package actor NodeFirewall {
     let before = remote
     let departed = cluster.apply(update)
     for (id, route) in update.routes { remote[id] = remoteTargets(of: route, node: update.node, known: before[id] ?? []) }
+    if remote != before { updateReservations() }
     if isDeferred { return }
     try await write(ports: remote != before)
     if remote != before {
@@ -186,6 +213,7 @@ package actor NodeFirewall {
 
   func remove() async throws {
     (published, remote, cluster, isRemoved) = ([:], [:], ClusterRules(configuration), true)
+    closeReservations()
     _ = await lastWrite?.result
     try await Tool.check("nft", ["-f", "-"], input: portRules.removal + cluster.removal)
     try await ForwardPolicy(configuration.links).forbid()

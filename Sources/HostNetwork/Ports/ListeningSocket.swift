@@ -13,6 +13,8 @@ struct ListeningSocket: Hashable {
     table.split(separator: "\n").dropFirst().compactMap { line in
       let fields = line.split(separator: " ", omittingEmptySubsequences: true)
       guard fields.count > 9, let inode = UInt64(fields[9]) else { return nil }
+      // Warren's own reservations are in no task's way.
+      if UInt32(fields[7]) == PortReservations.owner { return nil }
       // 0A is TCP_LISTEN; an unconnected UDP socket is in state 07.
       guard fields[3] == (transport == .tcp ? "0A" : "07") else { return nil }
       let local = fields[1].split(separator: ":")

@@ -72,6 +72,7 @@ package struct NetworkReconciler: NodeReconciler {
       }
       await network.firewall.watch()
     }
+    await network.firewall.closeReservations()
   }
 
   package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
@@ -83,6 +84,7 @@ package struct NetworkReconciler: NodeReconciler {
     }
     for container in running.map(\.container) {
       guard let address = addresses[container.id] else { continue }
+      await network.firewall.reserve(container.task.spec.bridgedPorts, for: container.id)
       let namespace = network.namespacePath(container.id)
       await network.keeper.keep(namespace, address: address, fixed: container.task.spec.fixedAddresses)
     }
@@ -111,6 +113,7 @@ package struct NetworkReconciler: NodeReconciler {
     }
     // Only the namespace and the files must exist before the process is made; its address may follow while runc works.
     try await network.makeNamespace(container.id)
+    await network.firewall.reserve(spec.bridgedPorts, for: container.id)
     async let connected = connect(container, progress: request.progress)
     // After the namespace: `renewNameServers` takes files without one for those of a container with the node's network.
     try files.write(for: container, hostname: hostname)
@@ -150,6 +153,7 @@ package struct NetworkReconciler: NodeReconciler {
       }
     case .removing:
       try await network.firewall.withdraw(container.id)
+      await network.firewall.reserve([], for: container.id)
       await cluster?.keep { $0 != container.id }
     }
   }
@@ -201,6 +205,7 @@ package struct NetworkReconciler: NodeReconciler {
   }
 
   private func upkeep() async {
+    await network.firewall.retryReservations()
     let wereRepaired = await network.keeper.repair()
     await cluster?.tick(linksWereRepaired: wereRepaired)
   }

@@ -1,0 +1,61 @@
+import ClusterModel
+import Glibc
+import Sockets
+
+/// Keeps a socket bound to each published port. Otherwise another program could bind the port, and get no traffic.
+///
+/// The sockets are bound to an interface that does not exist, so they receive nothing, and the kernel still refuses
+/// connections while no rule leads the port to a task.
+struct PortReservations {
+  /// Owns the sockets. No account has this id, so `SO_REUSEPORT` shares a port among reservations only: those of two
+  /// daemons, or of two versions of a service with different host addresses.
+  static let owner: uid_t = 65535
+
+  private var sockets: [PublishedPort: Socket] = [:]
+  /// The ports that are wanted but not reserved, with the reason.
+  private(set) var failures: [PublishedPort: SystemError] = [:]
+
+  /// Reserves exactly these ports, as far as they are free.
+  mutating func reserve(_ ports: [PublishedPort]) {
+    let wanted = Set(
+      ports.map { PublishedPort(hostIP: $0.hostIP, hostPort: $0.hostPort, containerPort: 0, transport: $0.transport) })
+    sockets = sockets.filter { wanted.contains($0.key) }
+    failures = [:]
+    if wanted.count == sockets.count { return }
+    let capacity = Self.makeRoom(for: wanted.count)
+    for port in wanted where sockets[port] == nil {
+      do throws(SystemError) {
+        guard sockets.count < capacity else { throw SystemError(EMFILE) }
+        sockets[port] = try Self.socket(on: port)
+      } catch { failures[port] = error }
+    }
+  }
+
+  /// Raises the limit of open files if that is needed: a shell's is 1,024. A quarter is left for the daemon's work.
+  /// - Returns: how many sockets may be open.
+  private static func makeRoom(for count: Int) -> Int {
+    let resource = Int32(RLIMIT_NOFILE.rawValue)
+    var limit = rlimit()
+    getrlimit(resource, &limit)
+    if count > limit.rlim_cur / 8 {
+      limit.rlim_cur = limit.rlim_max
+      setrlimit(resource, &limit)
+    }
+    return Int(clamping: limit.rlim_cur / 4 * 3)
+  }
+
+  private static func socket(on port: PublishedPort) throws(SystemError) -> Socket {
+    let socket = try Socket(AF_INET, port.transport == .tcp ? .stream : .datagram)
+    guard fchown(socket.descriptor, owner, gid_t.max) == 0 else { throw SystemError() }
+    var interface = Int32.max
+    guard setsockopt(socket.descriptor, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, 4) == 0 else { throw SystemError() }
+    socket.set(SO_REUSEPORT, to: Int32(1))
+    // The address may be one that moves between machines.
+    socket.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))
+    // A port that Warren has yielded still has connections. For UDP the option would admit any program.
+    if port.transport == .tcp { socket.set(SO_REUSEADDR, to: Int32(1)) }
+    try socket.bind(to: RawAddress(IPv4Address(port.hostIP) ?? IPv4Address(rawValue: 0), port: port.hostPort))
+    if port.transport == .tcp { try socket.listen() }
+    return socket
+  }
+}
