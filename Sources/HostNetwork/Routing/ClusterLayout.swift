@@ -26,13 +26,16 @@ struct ClusterLayout {
   ///
   /// Linux sets "don't fragment" on UDP, and would learn the tunnel's MTU by losing a datagram. `fragment` clears the
   /// flag, unless the packet has no ID to be reassembled by.
+  /// The forward chain runs before other tables', which would drop the packets that it refuses.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
     let (own, node) = ("{ \(blocks.map(\.description).joined(separator: ", ")) }", blocks.first?.gateway.description ?? "")
-    let members = sets.values.sorted().map { "  set net\($0) { type ipv4_addr; }\n" }.joined()
+    let members = sets.values.sorted().flatMap { ["net\($0)", "net\($0)_nodes"] }
+      .map { "  set \($0) { type ipv4_addr; }\n" }.joined()
     let checks = groups.enumerated().map { number, networks in
       let rules = { (field: String) in networks.compactMap(set).map { "ip \(field) @\($0) accept; " }.joined() }
-      return "  chain from\(number) { \(rules("daddr"))}\n  chain to\(number) { \(rules("saddr"))}\n"
+      let nodes = networks.compactMap(set).map { "ip saddr @\($0)_nodes accept; " }.joined()
+      return "  chain from\(number) { \(rules("daddr"))}\n  chain to\(number) { \(rules("saddr"))\(nodes)}\n"
     }.joined()
     let translations = translated.compactMap(set).sorted()
     let maps = translations.flatMap { ["\($0)_destinations", "\($0)_sources"] }
@@ -81,15 +84,22 @@ struct ClusterLayout {
           ip daddr @idle goto refuse
           oifname \(mesh) icmp type redirect drop
         }
+        chain input {
+          type filter hook input priority 0; policy accept;
+          ip saddr != @confined accept
+          ct state established,related accept
+          ip saddr vmap @senders
+          drop
+        }
         chain forward {
-          type filter hook forward priority 0; policy accept;
+          type filter hook forward priority -1; policy accept;
           oifname \(mesh) tcp flags & (syn | rst) == syn tcp option maxseg size set rt mtu
           iifname \(mesh) tcp flags & (syn | rst) == syn tcp option maxseg size set rt mtu
           ct state established,related accept
           iifname \(tasks) ip daddr @idle goto refuse
           iifname \(mesh) ip daddr @idle goto refuse
           oifname "\(links.bridge)" ip daddr \(range.virtualIPs) drop
-          ct status dnat ct original ip daddr != \(range.virtualIPs) accept
+          ct status dnat ct original ip daddr != \(range.virtualIPs) ip saddr != @confined accept
           iifname \(tasks) oifname != \(mesh) ip daddr \(outside) ip saddr != @confined accept
           iifname \(tasks) ip saddr vmap @senders
           iifname \(tasks) drop

@@ -133,6 +133,9 @@ struct ClusterRules {
     }
     for endpoint in route.endpoints {
       elements += endpoint.networks.compactMap { layout.set(of: $0) }.map { Element(set: $0, key: "\(endpoint.address)") }
+      // A node may connect to the networks that it has a task in. The reverse would let internal tasks out.
+      guard let address = route.nodeAddresses[endpoint.node] else { continue }
+      elements += endpoint.networks.compactMap(layout.set).map { Element(set: "\($0)_nodes", key: "\(address)") }
     }
     for endpoint in local(route.endpoints) {
       let (address, group) = (endpoint.address.description, layout.groups.firstIndex(of: endpoint.networks) ?? 0)

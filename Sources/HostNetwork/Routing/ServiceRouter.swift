@@ -21,6 +21,8 @@ package struct ServiceRoute: Equatable, Sendable {
   package var fallback: [TaskEndpoint] = []
   /// The local tasks of a stack that have no container. Connections to them are refused, so that they do not hang.
   package var absent: Set<TaskID> = []
+  /// The cluster addresses of the nodes of `endpoints`.
+  var nodeAddresses: [NodeID: IPv4Address] = [:]
 
   /// Where the service's name leads.
   package var targets: [TaskEndpoint] { fallback.isEmpty ? backends : fallback }
@@ -132,6 +134,7 @@ package struct ServiceRouter: Sendable {
   private func route(of service: ServiceID) -> ServiceRoute {
     var route = ServiceRoute(record: services[service])
     route.endpoints = (byService[service] ?? [:]).values.sorted { ($0.address, $0.id) < ($1.address, $1.id) }
+    for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
     route.confined = Set(route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
     let reachable = route.endpoints.filter { health[$0.node]?.isSilent != true }
     // The managers' word counts where no better one leaves a backend: a report of a peer may be late, or a probe lost.
@@ -158,7 +161,9 @@ package struct ServiceRouter: Sendable {
   private mutating func index(_ record: NetworkRecord, isPresent: Bool) {
     switch record {
     case .range(let value): range = isPresent ? value : nil
-    case .peer(let peer): peers[peer.id] = isPresent ? peer : nil
+    case .peer(let peer):
+      peers[peer.id] = isPresent ? peer : nil
+      changed.formUnion((byNode[peer.id] ?? [:]).values.map(\.service))
     case .internalNetwork(let name):
       if isPresent { internalNetworks.insert(name) } else { internalNetworks.remove(name) }
       changed.formUnion((byNode[node] ?? [:]).values.map(\.service))
