@@ -54,6 +54,7 @@ package actor Mesh {
   private var socket: ProbeSocket?
   private var isConfigured = false
   private var announced: (serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>]) = ([], [:])
+  private var announcedTasks: PeerTasks?
   private var reservedPorts: Set<UInt16> = []
   private var handshakes: [NodeID: Timestamp] = [:]
   private var savedEndpoints: [NodeID: HostPort]
@@ -107,7 +108,7 @@ package actor Mesh {
     if paths == nil {
       paths = MeshPaths(plan: plan)
       paths?.surroundings = MeshSurroundings(managerHosts: settings.managerHosts, remembered: savedEndpoints)
-      announce(serving: announced.serving, inUse: announced.inUse)
+      announce(serving: announced.serving, inUse: announced.inUse, tasks: announcedTasks)
     }
     perform(paths?.replan(plan) ?? [])
     isConfigured = false
@@ -122,10 +123,11 @@ package actor Mesh {
   }
 
   /// Tells the peers what serves here, and which of their tasks this node's rules lead to.
-  package func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>]) {
+  package func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks?) {
     let now = now
     announced = (serving, inUse)
-    perform(paths?.announce(serving: serving, inUse: inUse, now: now) ?? [])
+    announcedTasks = tasks
+    perform(paths?.announce(serving: serving, inUse: inUse, tasks: tasks, now: now) ?? [])
   }
 
   /// Returns when no peer leads new connections to a local task any more. A peer whose daemon is restarting still does.

@@ -31,6 +31,7 @@ struct MeshPaths {
   private var peers: [NodeID: Peer] = [:]
   private var serving: Set<IPv4Address> = []
   private var inUse: [NodeID: Set<IPv4Address>] = [:]
+  private var tasks: PeerTasks?
   /// Where relays see this node.
   private var observed: HostPort?
 
@@ -42,7 +43,10 @@ struct MeshPaths {
   var wakeUp: Duration? { peers.values.compactMap(\.path.wakeUp).min() }
 
   var health: [NodeID: PeerHealth] {
-    peers.mapValues { PeerHealth(isSilent: $0.path.isSilent, serving: $0.wantedSince == nil ? nil : $0.status?.probe.serving) }
+    peers.mapValues { peer in
+      let probe = peer.wantedSince == nil ? nil : peer.status?.probe
+      return PeerHealth(isSilent: peer.path.isSilent, serving: probe?.serving, tasks: probe?.tasks)
+    }
   }
 
   /// - Returns: the moves that follow peers to their new ports.
@@ -81,9 +85,13 @@ struct MeshPaths {
   mutating func reset() { for id in peers.keys { peers[id]?.path = PeerPath() } }
 
   /// Tells the peers at once that are concerned.
-  mutating func announce(serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], now: Duration) -> [Action] {
+  mutating func announce(
+    serving: Set<IPv4Address>, inUse: [NodeID: Set<IPv4Address>], tasks: PeerTasks? = nil, now: Duration
+  ) -> [Action] {
     let (old, oldUse) = (exchange(&self.serving, with: serving), exchange(&self.inUse, with: inUse))
-    return peers.keys.sorted().filter { isWanted($0, now: now) && (old != serving || oldUse[$0] != inUse[$0]) }.flatMap { probe($0, now: now) }
+    let isNews = exchange(&self.tasks, with: tasks) != tasks || old != serving
+    return peers.keys.sorted().filter { isWanted($0, now: now) && (isNews || oldUse[$0] != inUse[$0]) }
+      .flatMap { probe($0, now: now) }
   }
 
   mutating func tick(_ readings: [NodeID: PeerPath.Reading], now: Duration) -> [Action] {
@@ -186,7 +194,7 @@ struct MeshPaths {
         let probe = MeshProbe(
           isInterested: isWanted, wantsStatus: wantsStatus || isWanted && peers[id]?.status == nil, trial: trial,
           yourEndpoint: plan.own.relayLane != nil && !isRelayed ? endpoint : nil, myEndpoint: isRelayed ? observed : nil, serving: serving,
-          inUse: inUse[id] ?? [])
+          inUse: inUse[id] ?? [], tasks: tasks)
         return .send(id, ProbePacket(sequence: sequence, probe: probe, size: isFullSize ? fullMTU(to: id) : 0))
       }
     }

@@ -20,6 +20,8 @@ struct MeshProbe: Equatable {
   var serving: Set<IPv4Address> = []
   /// The receiver's tasks that the sender leads connections to.
   var inUse: Set<IPv4Address> = []
+  /// Nil from 0.2.0, whose probes end here, or go on with zeros.
+  var tasks: PeerTasks?
 }
 
 /// An ICMP echo request or reply that carries a probe.
@@ -42,6 +44,11 @@ struct ProbePacket: Equatable {
       bytes += [UInt8(text.count)] + text
     }
     bytes += Self.encode(probe.serving) + Self.encode(probe.inUse)
+    if let tasks = probe.tasks {
+      bytes.append(1)
+      bytes += Self.encode(tasks.draining) + Self.encode(Set(tasks.owners.keys))
+      for (_, tag) in tasks.owners.sorted(by: { $0.key < $1.key }) { bytes += tag.bigEndian.nativeBytes }
+    }
     bytes += [UInt8](repeating: 0, count: max(0, size - Self.ipHeaderSize - bytes.count))
     bytes.replaceSubrange(2..<4, with: Self.checksum(bytes).bigEndian.nativeBytes)
     return bytes
@@ -85,6 +92,12 @@ extension ProbePacket {
       }
       return addresses
     }
+    func tasks() -> PeerTasks? {
+      guard take(1) == [1], let draining = addresses(), let owned = addresses() else { return nil }
+      var tasks = PeerTasks(draining: draining)
+      for address in owned.sorted() { tasks.owners[address] = take(2).map { UInt16($0[0]) << 8 | UInt16($0[1]) } }
+      return tasks
+    }
     func endpoint(_ text: [UInt8]) -> HostPort? {
       HostPort(String(decoding: text, as: UTF8.self)).flatMap { IPAddressText.isValid($0.host) ? $0 : nil }
     }
@@ -93,7 +106,7 @@ extension ProbePacket {
     else { return nil }
     let probe = MeshProbe(
       isInterested: flags[0] & 1 != 0, wantsStatus: flags[0] & 2 != 0, trial: flags[0] & 4 != 0 ? flags[1] : nil,
-      yourEndpoint: endpoint(yours), myEndpoint: endpoint(mine), serving: serving, inUse: inUse)
+      yourEndpoint: endpoint(yours), myEndpoint: endpoint(mine), serving: serving, inUse: inUse, tasks: tasks())
     self.init(isReply: header[0] == 0, sequence: UInt16(header[6]) << 8 | UInt16(header[7]), probe: probe, size: Self.ipHeaderSize + message.count)
   }
 }

@@ -5,6 +5,7 @@ package struct PeerHealth: Hashable, Sendable {
   package var isSilent = false
   /// The addresses that serve there, as it last said; nil when it has not said.
   package var serving: Set<IPv4Address>?
+  var tasks: PeerTasks?
 }
 
 /// One service as this node routes to it.
@@ -57,6 +58,8 @@ package struct ServiceRouter: Sendable {
   private var backends: [ServiceID: [TaskEndpoint]] = [:]
   /// The addresses of the local containers.
   private var attached: Set<IPv4Address> = []
+  /// Tasks that the managers have reported as serving since their node's own list last changed. A probe may be lost.
+  private var newlyServing: Set<TaskID> = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
@@ -86,6 +89,7 @@ package struct ServiceRouter: Sendable {
     let removed = isComplete ? Array(records.keys) : changes.removed
     let differing = Set(removed).union(updated.keys).filter { records[$0] != updated[$0] }
     for id in differing {
+      noteReadiness(from: records[id], to: updated[id])
       if let old = records[id] { index(old, isPresent: false) }
       records[id] = updated[id]
       if let new = updated[id] { index(new, isPresent: true) }
@@ -110,8 +114,10 @@ package struct ServiceRouter: Sendable {
   package mutating func observe(_ news: [NodeID: PeerHealth]) {
     for (peer, new) in news {
       let old = health.updateValue(new, forKey: peer) ?? PeerHealth()
-      for endpoint in (byNode[peer] ?? [:]).values where old.isSilent != new.isSilent || old.confirms(endpoint) != new.confirms(endpoint) {
-        changed.insert(endpoint.service)
+      if old == new { continue }
+      for endpoint in (byNode[peer] ?? [:]).values {
+        let wasTrusted = old.serving != new.serving && newlyServing.remove(endpoint.id) != nil
+        if wasTrusted || old.differs(from: new, about: endpoint) { changed.insert(endpoint.service) }
       }
     }
   }
@@ -133,15 +139,16 @@ package struct ServiceRouter: Sendable {
 
   private func route(of service: ServiceID) -> ServiceRoute {
     var route = ServiceRoute(record: services[service])
-    route.endpoints = (byService[service] ?? [:]).values.sorted { ($0.address, $0.id) < ($1.address, $1.id) }
+    route.endpoints = (byService[service] ?? [:]).values.filter { health[$0.node]?.tasks?.hasReplaced($0) != true }
+      .sorted { ($0.address, $0.id) < ($1.address, $1.id) }
     for endpoint in route.endpoints { route.nodeAddresses[endpoint.node] = peers[endpoint.node]?.address }
     route.confined = Set(route.endpoints.filter { $0.node == node && internalNetworks.isSuperset(of: $0.networks) }.map(\.id))
     let reachable = route.endpoints.filter { health[$0.node]?.isSilent != true }
     // The managers' word counts where no better one leaves a backend: a report of a peer may be late, or a probe lost.
     let choices = [
       reachable.filter { (health[$0.node] ?? PeerHealth()).confirms($0) },
-      reachable.filter { $0.node != node && $0.state == .serving },
-      route.endpoints.filter { $0.node != node && $0.state == .serving },
+      reachable.filter(mayServe),
+      route.endpoints.filter(mayServe),
     ]
     route.backends = choices.first { !$0.isEmpty } ?? []
     let inStack = reachable.filter(\.isInStack)
@@ -154,6 +161,22 @@ package struct ServiceRouter: Sendable {
     // With no manager in reach, a peer's task may have started unreported. If it has not, its node refuses.
     if route.targets.isEmpty { route.fallback = candidates.filter { !$0.hasHostNetwork } }
     return route
+  }
+
+  /// Whether the managers' word on a remote task stands.
+  private func mayServe(_ endpoint: TaskEndpoint) -> Bool {
+    guard endpoint.node != node, endpoint.state == .serving else { return false }
+    return newlyServing.contains(endpoint.id) || health[endpoint.node]?.denies(endpoint) != true
+  }
+
+  private mutating func noteReadiness(from old: NetworkRecord?, to new: NetworkRecord?) {
+    func servingTask(_ record: NetworkRecord?) -> TaskID? {
+      guard case .endpoint(let endpoint) = record, endpoint.state == .serving else { return nil }
+      return endpoint.id
+    }
+    if servingTask(old) == servingTask(new) { return }
+    if let task = servingTask(old) { newlyServing.remove(task) }
+    if let task = servingTask(new) { newlyServing.insert(task) }
   }
 
   private func hasLocalLink(_ endpoint: TaskEndpoint) -> Bool { endpoint.node == node && !endpoint.hasHostNetwork }
@@ -185,5 +208,16 @@ extension PeerHealth {
   fileprivate func confirms(_ endpoint: TaskEndpoint) -> Bool {
     guard let serving, !endpoint.hasHostNetwork else { return endpoint.state == .serving }
     return endpoint.state != .stopping && serving.contains(endpoint.address)
+  }
+
+  /// Whether the task is dead or not ready. One that drains still answers, for peers that do not know its replacement.
+  fileprivate func denies(_ endpoint: TaskEndpoint) -> Bool {
+    tasks?.draining.contains(endpoint.address) == false && !confirms(endpoint)
+  }
+
+  fileprivate func differs(from other: PeerHealth, about endpoint: TaskEndpoint) -> Bool {
+    isSilent != other.isSilent || confirms(endpoint) != other.confirms(endpoint)
+      || denies(endpoint) != other.denies(endpoint)
+      || tasks?.hasReplaced(endpoint) != other.tasks?.hasReplaced(endpoint)
   }
 }

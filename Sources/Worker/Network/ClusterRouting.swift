@@ -7,6 +7,11 @@ package import Logging
 /// It starts from the journal, so a reboot with no manager in reach takes the same path as any other start. What it has
 /// set up goes on working while the daemon is stopped.
 package actor ClusterRouting {
+  private struct Attachment {
+    var task: TaskID
+    var address: IPv4Address
+  }
+
   private let node: NodeID
   private let publicKey: [UInt8]
   private let network: NodeNetwork
@@ -17,7 +22,9 @@ package actor ClusterRouting {
   /// The local containers that take connections, with their addresses.
   private var serving: [String: IPv4Address] = [:]
   /// All local containers, with their addresses.
-  private var attached: [String: IPv4Address] = [:]
+  private var attached: [String: Attachment] = [:]
+  /// The containers that were withdrawn to be stopped, and still answer.
+  private var draining: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
   /// Nothing is written before the node's containers are known.
@@ -87,13 +94,16 @@ package actor ClusterRouting {
   /// - Parameter writeRules: writes the node's tables for the first time.
   func restore(_ running: [AdoptedContainer], writeRules: @Sendable () async throws -> Void) async throws {
     let addresses = network.addresses.filter { !network.configuration.subnet.contains($0.value) }
-    attached = addresses.filter { id, _ in running.contains { $0.container.id == id } }
+    attached = [:]
+    for container in running.map(\.container) {
+      attached[container.id] = addresses[container.id].map { Attachment(task: container.task.id, address: $0) }
+    }
     serving = addresses.filter { id, _ in running.contains { $0.isServing && $0.container.id == id } }
     publishedUDPPorts.formUnion(running.flatMap(\.container.task.udpHostPorts))
     if router.range != nil {
       try await join()
       // The kernel's rules are those of the last daemon, and may lead to any of these.
-      await mesh.announce(serving: Set(serving.values), inUse: router.known)
+      await mesh.announce(serving: Set(serving.values), inUse: router.known, tasks: ownTasks)
       await mesh.follow(plan, reservedPorts: publishedUDPPorts)
       try await mesh.settle()
       try await route(isDeferred: true)
@@ -117,7 +127,7 @@ package actor ClusterRouting {
       progress("waiting for a manager to send the cluster network")
       while !router.knows(container.task.id) { try await Task.sleep(for: .milliseconds(200)) }
     }
-    attached[container.id] = address
+    attached[container.id] = Attachment(task: container.task.id, address: address)
     try await reconcile()
     try await resolver.attach(container.id, resolverClient(container.id, at: address, of: container.task))
   }
@@ -142,17 +152,22 @@ package actor ClusterRouting {
     try await reconcile()
   }
 
-  /// - Returns: its address, if it was serving.
-  @discardableResult
-  func withdraw(_ container: String) async throws -> IPv4Address? {
-    let address = serving.removeValue(forKey: container)
+  func withdraw(_ container: String) async throws {
+    serving[container] = nil
     try await reconcile()
-    return address
   }
 
-  /// Returns when no other node leads new connections to the address.
+  /// Withdraws the container, and returns when no other node leads new connections to it.
   /// - Parameter isPatient: waits for a peer whose daemon is restarting.
-  func drain(_ address: IPv4Address, isPatient: Bool) async throws { try await mesh.drain(address, isPatient: isPatient) }
+  /// - Returns: whether it was serving.
+  func drain(_ container: String, isPatient: Bool) async throws -> Bool {
+    let address = serving[container]
+    draining[container] = address
+    defer { if draining.removeValue(forKey: container) != nil { work.continuation.yield() } }
+    try await withdraw(container)
+    if let address { try await mesh.drain(address, isPatient: isPatient) }
+    return address != nil
+  }
 
   /// Opens the mesh ports that were left closed because a program listened on them.
   package func retryMeshPorts() {
@@ -178,6 +193,10 @@ package actor ClusterRouting {
 
   private var plan: MeshPlan? { MeshPlan(node: node, range: router.range, peers: router.peers, wanted: router.wantedPeers) }
 
+  private var ownTasks: PeerTasks {
+    PeerTasks(Dictionary(attached.values.map { ($0.address, $0.task) }) { $1 }, draining: Set(draining.values))
+  }
+
   /// One pass at a time, each with all that has changed until then.
   private func reconcile() async throws {
     let previous = lastPass
@@ -199,9 +218,10 @@ package actor ClusterRouting {
   private func route(isDeferred: Bool) async throws {
     let seen = await mesh.report
     let addresses = Set(serving.values)
+    let tasks = ownTasks
     router.observe(seen.health)
     router.setServing(addresses)
-    router.setAttached(Set(attached.values).union(addresses))
+    router.setAttached(Set(attached.values.map(\.address)).union(addresses))
     if let update = router.takeUpdate() {
       let inUse = router.inUse
       // The rules come before the names: a virtual IP that they lack would be sent to the default gateway.
@@ -211,7 +231,7 @@ package actor ClusterRouting {
       }
       await resolver.apply(update)
       // After the rules: a peer stops a task as soon as it is in use nowhere.
-      if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse) }
+      if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse, tasks: tasks) }
     }
     let report = NetworkReport(range: router.range, isMember: router.peers[node] != nil, mesh: seen)
     if exchange(&reported, with: report) != report { try? report.write(for: network.configuration) }

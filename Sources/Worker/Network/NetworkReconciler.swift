@@ -198,10 +198,9 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
-    let address = try await cluster?.withdraw(container.id)
     // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the wait.
-    if let address { try await cluster?.drain(address, isPatient: container.task.desiredState != .running) }
-    if hadPorts || address != nil { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
+    let wasServing = try await cluster?.drain(container.id, isPatient: container.task.desiredState != .running) == true
+    if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
 
   private func upkeep() async {

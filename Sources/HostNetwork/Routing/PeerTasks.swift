@@ -1,0 +1,29 @@
+package import ClusterModel
+
+/// What a node tells its peers about its containers, so that a peer with an old view can correct it.
+package struct PeerTasks: Hashable, Sendable {
+  /// More would not fit into one probe.
+  private static let maximumOwners = 180
+
+  /// The tag of the task that has each address. Empty on a node with too many.
+  var owners: [IPv4Address: UInt16] = [:]
+  /// Containers that are about to stop, and still answer.
+  var draining: Set<IPv4Address> = []
+
+  /// Whether the endpoint's address belongs to another task by now.
+  func hasReplaced(_ endpoint: TaskEndpoint) -> Bool {
+    owners[endpoint.address].map { $0 != Self.tag(of: endpoint.id) } ?? false
+  }
+
+  /// FNV-1a, folded to 16 bits.
+  private static func tag(of task: TaskID) -> UInt16 {
+    let hash = task.rawValue.utf8.reduce(2_166_136_261 as UInt32) { ($0 ^ UInt32($1)) &* 16_777_619 }
+    return UInt16(truncatingIfNeeded: hash ^ hash >> 16)
+  }
+}
+
+extension PeerTasks {
+  package init(_ tasks: [IPv4Address: TaskID], draining: Set<IPv4Address> = []) {
+    self.init(owners: tasks.count > Self.maximumOwners ? [:] : tasks.mapValues(Self.tag), draining: draining)
+  }
+}
