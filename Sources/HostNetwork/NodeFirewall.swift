@@ -111,9 +111,22 @@ package actor NodeFirewall {
     await UDPFlows.forget(departed, of: update.range.virtualIPs)
   }
 
+  /// Resets the connections to and from the tasks of dead nodes. The rules must no longer lead there.
+  package func resetConnections(of blocks: [IPv4Subnet]) async { await recover { FlowRecovery($0, lost: blocks) } }
+
+  private func recover(_ plan: ([TrackedFlow]) -> FlowRecovery) async {
+    do { try await plan(TrackedFlow.all()).perform() } catch {
+      logger.warning("network.connections-not-checked", metadata: ["error": "\(error)"])
+    }
+  }
+
   /// Whether the kernel has the cluster network's table, from this process or an earlier one.
   package func hasClusterRules() async -> Bool {
     (try? await Tool.run("nft", ["list", "chain", "ip", configuration.clusterTable, "forward"]))?.succeeded == true
+  }
+
+  private func hasPortRules() async throws -> Bool {
+    try await Tool.run("nft", ["list", "chain", "ip", configuration.table, "forward"]).succeeded
   }
 
   private func remoteTargets(of route: ServiceRoute, node: NodeID, known: [PublishedTask]) -> [PublishedTask]? {
@@ -148,7 +161,8 @@ package actor NodeFirewall {
     Set(tasks.flatMap(\.ports).filter { $0.transport == .udp }.map(\.hostPort))
   }
 
-  func restore(published tasks: [String: PublishedTask]) async throws {
+  func restore(published tasks: [String: PublishedTask], hasContainers: Bool) async throws {
+    if hasContainers, try await !hasPortRules() { isStale = true }
     (published, isRemoved) = (tasks.filter { !$0.value.ports.isEmpty }, false)
     try await rewrite()
   }
@@ -169,8 +183,7 @@ package actor NodeFirewall {
   ///
   /// Only after `restore`: before that it is not known what is published.
   package func reopen() async throws {
-    let listing = ["list", "chain", "ip", configuration.table, "forward"]
-    guard !isStale, forwarding.isOn, try await Tool.run("nft", listing).succeeded else {
+    guard !isStale, forwarding.isOn, try await hasPortRules() else {
       isStale = true
       return try await rewrite()
     }
@@ -232,7 +245,8 @@ package actor NodeFirewall {
   }
 
   private func writeChanges() async throws {
-    if exchange(&isStale, with: false) {
+    let wasStale = exchange(&isStale, with: false)
+    if wasStale {
       cluster.invalidate()
       havePortsChanged = true
     }
@@ -248,5 +262,8 @@ package actor NodeFirewall {
     }
     // Answers from a container to the node's loopback are routed only with this; see the guard chain in PortRules.
     if !published.isEmpty { try? KernelFile.set("net/ipv4/conf/\(configuration.bridge)/route_localnet", to: "1") }
+    guard wasStale else { return }
+    let subnets = cluster.subnets.union([configuration.subnet])
+    await recover { FlowRecovery($0, afterFlushOf: subnets, udpPorts: udpPorts) }
   }
 }

@@ -108,7 +108,7 @@ package final class NodeNetwork: Sendable {
       reservations.release(address)
       logger.info("network.freed-address", metadata: ["address": "\(address)"])
     }
-    try await firewall.restore(published: tasks)
+    try await firewall.restore(published: tasks, hasContainers: !namespaces().isEmpty)
   }
 
   /// Removes what of `found` is not in `keeping`, and writes the rules anew: others may have emptied or changed them.

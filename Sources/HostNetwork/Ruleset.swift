@@ -23,8 +23,8 @@ struct Ruleset {
 
   /// Nil when nftables does not answer.
   static func json() async -> String? {
-    guard let output = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"]), output.succeeded else { return nil }
-    return output.text
+    let output = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
+    return output?.succeeded == true ? output?.text : nil
   }
 
   init(_ json: String) {

@@ -14,18 +14,27 @@ package enum Tool {
 
   /// - Parameter executable: a name on PATH, or an absolute path.
   /// - Throws: `WarrenError(.failedPrecondition)` when the program is not there.
-  package static func run(_ executable: String, _ arguments: [String], input: String = "") async throws -> Output {
+  package static func run(
+    _ executable: String, _ arguments: [String], input: String = "", outputLimit: Int = 1 << 20
+  ) async throws -> Output {
     guard let path = Self.path(of: executable) else {
       throw WarrenError(.failedPrecondition, "'\(executable)' is not on PATH; install it (see 'warren doctor')")
     }
     do {
       let result = try await Subprocess.run(
         .path(FilePath(path)), arguments: Arguments(arguments),
-        input: ChildInput(input), output: .string(limit: 1 << 20), error: .string(limit: 1 << 16))
+        input: ChildInput(input), output: .string(limit: outputLimit), error: .string(limit: 1 << 16))
       return Output(text: result.standardOutput, errors: result.standardError, succeeded: result.terminationStatus.isSuccess)
     } catch let error as SubprocessError {
       throw WarrenError(.failedPrecondition, "Could not run '\(executable)'; install it (see 'warren doctor')", cause: error)
     }
+  }
+
+  /// For a program whose output has no bound: `run` ends one that exceeds its limit.
+  static func runIgnoringOutput(_ executable: String, _ arguments: [String]) async {
+    guard let path = path(of: executable) else { return }
+    _ = try? await Subprocess.run(
+      .path(FilePath(path)), arguments: Arguments(arguments), output: .discarded, error: .discarded)
   }
 
   /// Starts a program that outlives this process, in a session of its own and with an empty environment.

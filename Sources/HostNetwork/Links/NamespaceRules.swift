@@ -16,6 +16,10 @@ package struct NamespaceRules {
     if chains.isEmpty { return }
     let script = "table ip warren_task {\n\(chains)}\n"
     try await Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: script)
+    if spec.fixedAddresses.isEmpty { return }
+    // A `TickleACK` is outside the window, and would not be translated otherwise.
+    let setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal"
+    _ = try await Tool.run("nsenter", ["--net=\(namespace)", "tee", setting], input: "1")
   }
 
   /// The node knows the task by its cluster address only, and its programs by the fixed ones. A connection arrives at

@@ -66,7 +66,7 @@ struct ProbePacket: Equatable {
   }
 
   /// RFC 1071.
-  private static func checksum(_ bytes: [UInt8]) -> UInt16 {
+  static func checksum(_ bytes: [UInt8]) -> UInt16 {
     var sum = bytes.enumerated().reduce(0) { $0 + (Int($1.element) << ($1.offset.isMultiple(of: 2) ? 8 : 0)) }
     while sum > 0xffff { sum = sum & 0xffff + sum >> 16 }
     return ~UInt16(sum)

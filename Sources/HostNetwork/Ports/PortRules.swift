@@ -65,6 +65,10 @@ package struct PortRules: Sendable {
           iifname "\(bridge)" ip saddr != \(subnet) drop
           iifname != { "\(bridge)", "lo" } ip saddr \(subnet) drop
         }
+        chain tickle {
+          type filter hook output priority -300; policy accept;
+          \(TickleACK.rule)
+        }
         chain forward {
           type filter hook forward priority 0; policy accept;
           oifname != "\(bridge)" accept

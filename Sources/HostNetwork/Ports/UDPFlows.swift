@@ -28,6 +28,5 @@ package enum UDPFlows {
     }
   }
 
-  // It exits with 1 when there was nothing to delete.
-  private static func delete(_ filter: [String]) async { _ = try? await Tool.run("conntrack", ["-D", "-p", "udp"] + filter) }
+  private static func delete(_ filter: [String]) async { await TrackedFlow.delete(["-p", "udp"] + filter) }
 }

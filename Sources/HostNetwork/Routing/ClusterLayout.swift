@@ -26,6 +26,7 @@ struct ClusterLayout {
   ///
   /// Linux sets "don't fragment" on UDP, and would learn the tunnel's MTU by losing a datagram. `fragment` clears the
   /// flag, unless the packet has no ID to be reassembled by.
+  /// A segment of a forgotten connection is reset instead, because no retry can help it.
   /// The forward chain runs before other tables', which would drop the packets that it refuses.
   func table(named name: String, links: LinkNames) -> String {
     let (tasks, mesh) = ("\"\(links.tasks)\"", "\"\(links.mesh)\"")
@@ -57,6 +58,7 @@ struct ClusterLayout {
         set open { type ipv4_addr . inet_proto . inet_service; }
       \(members)\(checks)  chain refuse { meta l4proto tcp reject with tcp reset; reject; }
         \(maps.map { "map \($0) { type ipv4_addr : ipv4_addr; }; " }.joined())
+        chain deny { ct state new tcp flags & (syn | rst) == 0 reject with tcp reset; drop; }
         chain to_fixed { \(destinations.joined())}
         chain from_fixed { \(sources.joined())}
         chain guard {
@@ -102,11 +104,11 @@ struct ClusterLayout {
           ct status dnat ct original ip daddr != \(range.virtualIPs) ip saddr != @confined accept
           iifname \(tasks) oifname != \(mesh) ip daddr \(outside) ip saddr != @confined accept
           iifname \(tasks) ip saddr vmap @senders
-          iifname \(tasks) drop
+          iifname \(tasks) goto deny
           iifname \(mesh) ip daddr . meta l4proto . th dport @open accept
           iifname \(mesh) ip daddr vmap @receivers
           iifname \(mesh) oifname \(mesh) ip saddr \(range.lanes) ip daddr \(range.lanes) meta l4proto udp accept
-          iifname \(mesh) drop
+          iifname \(mesh) goto deny
           oifname \(tasks) drop
           oifname \(mesh) drop
         }

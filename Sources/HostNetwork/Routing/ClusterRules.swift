@@ -133,6 +133,7 @@ struct ClusterRules {
     }
     for endpoint in route.endpoints {
       elements += endpoint.networks.compactMap { layout.set(of: $0) }.map { Element(set: $0, key: "\(endpoint.address)") }
+      if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: "\(endpoint.address)")) }
       // A node may connect to the networks that it has a task in. The reverse would let internal tasks out.
       guard let address = route.nodeAddresses[endpoint.node] else { continue }
       elements += endpoint.networks.compactMap(layout.set).map { Element(set: "\($0)_nodes", key: "\(address)") }
@@ -143,7 +144,6 @@ struct ClusterRules {
         Element(set: "senders", key: address, value: "jump from\(group)"), Element(set: "receivers", key: address, value: "jump to\(group)"),
         Element(set: "hairpins", key: "\(address) . \(address)"),
       ]
-      if route.absent.contains(endpoint.id) { elements.append(Element(set: "idle", key: address)) }
       if route.confined.contains(endpoint.id) { elements.append(Element(set: "confined", key: address)) }
       elements += endpoint.meshPorts.map { Element(set: "open", key: "\(address) . \($0.transport) . \($0.containerPort)") }
     }

@@ -20,7 +20,8 @@ package struct ServiceRoute: Equatable, Sendable {
   package var confined: Set<TaskID> = []
   /// In a stack, while no task is ready: those that run. Published ports never lead to them.
   package var fallback: [TaskEndpoint] = []
-  /// The local tasks of a stack that have no container. Connections to them are refused, so that they do not hang.
+  /// The local tasks of a stack that have no container, and the tasks of lost nodes. Connections to them are refused,
+  /// so that they do not hang.
   package var absent: Set<TaskID> = []
   /// The cluster addresses of the nodes of `endpoints`.
   var nodeAddresses: [NodeID: IPv4Address] = [:]
@@ -60,6 +61,7 @@ package struct ServiceRouter: Sendable {
   private var attached: Set<IPv4Address> = []
   /// Tasks that the managers have reported as serving since their node's own list last changed. A probe may be lost.
   private var newlyServing: Set<TaskID> = []
+  private var lost: Set<NodeID> = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
@@ -111,6 +113,13 @@ package struct ServiceRouter: Sendable {
     }
   }
 
+  /// - Parameter nodes: those that `PeerLoss` takes for dead.
+  package mutating func setLost(_ nodes: Set<NodeID>) {
+    for peer in exchange(&lost, with: nodes).symmetricDifference(nodes) {
+      changed.formUnion((byNode[peer] ?? [:]).values.map(\.service))
+    }
+  }
+
   package mutating func observe(_ news: [NodeID: PeerHealth]) {
     for (peer, new) in news {
       let old = health.updateValue(new, forKey: peer) ?? PeerHealth()
@@ -153,6 +162,7 @@ package struct ServiceRouter: Sendable {
     route.backends = choices.first { !$0.isEmpty } ?? []
     let inStack = reachable.filter(\.isInStack)
     route.absent = Set(inStack.filter { hasLocalLink($0) && !attached.contains($0.address) }.map(\.id))
+    route.absent.formUnion(route.endpoints.filter { lost.contains($0.node) && !$0.hasHostNetwork }.map(\.id))
     if route.backends.contains(where: { health[$0.node]?.isSilent != true }) { return route }
     let candidates = inStack.filter {
       [.notReady, .serving].contains($0.state) && !$0.isStandby && !route.absent.contains($0.id)
@@ -165,7 +175,7 @@ package struct ServiceRouter: Sendable {
 
   /// Whether the managers' word on a remote task stands.
   private func mayServe(_ endpoint: TaskEndpoint) -> Bool {
-    guard endpoint.node != node, endpoint.state == .serving else { return false }
+    guard endpoint.node != node, endpoint.state == .serving, !lost.contains(endpoint.node) else { return false }
     return newlyServing.contains(endpoint.id) || health[endpoint.node]?.denies(endpoint) != true
   }
 

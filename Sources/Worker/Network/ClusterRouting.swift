@@ -19,6 +19,9 @@ package actor ClusterRouting {
   private let resolver: ResolverSupervisor
   private let logger: Logger
   private var router: ServiceRouter
+  private var loss = PeerLoss()
+  /// The blocks of dead nodes whose connections are yet to be reset.
+  private var lostBlocks: [IPv4Subnet] = []
   /// The local containers that take connections, with their addresses.
   private var serving: [String: IPv4Address] = [:]
   /// All local containers, with their addresses.
@@ -177,6 +180,7 @@ package actor ClusterRouting {
 
   /// Call it at a steady interval.
   func tick(linksWereRepaired: Bool) async {
+    if loss.tick() { work.continuation.yield() }
     if linksWereRepaired { await mesh.repair() }
   }
 
@@ -220,6 +224,8 @@ package actor ClusterRouting {
     let addresses = Set(serving.values)
     let tasks = ownTasks
     router.observe(seen.health)
+    lostBlocks += loss.update(seen.health, in: router)
+    router.setLost(loss.lost)
     router.setServing(addresses)
     router.setAttached(Set(attached.values.map(\.address)).union(addresses))
     if let update = router.takeUpdate() {
@@ -233,6 +239,7 @@ package actor ClusterRouting {
       // After the rules: a peer stops a task as soon as it is in use nowhere.
       if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse, tasks: tasks) }
     }
+    if !lostBlocks.isEmpty { await network.firewall.resetConnections(of: exchange(&lostBlocks, with: [])) }
     let report = NetworkReport(range: router.range, isMember: router.peers[node] != nil, mesh: seen)
     if exchange(&reported, with: report) != report { try? report.write(for: network.configuration) }
   }

@@ -1,0 +1,53 @@
+import ClusterModel
+
+/// What it takes to keep connections from hanging after a fault.
+struct FlowRecovery {
+  /// Each deletion walks the kernel's whole table.
+  private static let maximumDeletions = 256
+
+  /// Filters for `TrackedFlow.delete`.
+  private(set) var deletions: Set<[String]> = []
+  private(set) var tickles: [TrackedFlow.Direction] = []
+
+  /// After a node has died. Without its entry, a connection's next packet is refused or reaches another backend.
+  init(_ flows: [TrackedFlow], lost blocks: [IPv4Subnet]) {
+    for flow in flows {
+      if blocks.contains(where: { $0.contains(flow.reply.source) }) {
+        deletions.insert(["--reply-src", "\(flow.reply.source)"])
+        if flow.isOpen { tickles.append(flow.original) }
+      } else if let block = blocks.first(where: { $0.contains(flow.original.source) }) {
+        deletions.insert(["--orig-src", "\(block)"])
+        if flow.isOpen { tickles.append(flow.reply) }
+      }
+    }
+  }
+
+  /// After the rules were missing. A server that sent meanwhile was reset, and its client was not told. A flow that
+  /// began meanwhile stays untranslated for as long as its client retries.
+  /// - Parameters:
+  ///   - subnets: those that containers have their addresses in.
+  ///   - udpPorts: the published ones.
+  init(_ flows: [TrackedFlow], afterFlushOf subnets: Set<IPv4Subnet>, udpPorts: Set<UInt16>) {
+    let lengths = Set(subnets.map(\.prefixLength))
+    func isInside(_ address: IPv4Address) -> Bool {
+      lengths.contains { subnets.contains(IPv4Subnet(address: address, prefixLength: $0)) }
+    }
+    for flow in flows {
+      let client = flow.original.source
+      let server = flow.reply.source
+      if flow.isTranslated {
+        if flow.isOpen, isInside(client) || isInside(server) { tickles.append(flow.original) }
+      } else if !flow.isAnswered, !isInside(server), deletions.count < Self.maximumDeletions {
+        let port = flow.original.destinationPort
+        let filter = ["--orig-dst", "\(server)", "--reply-src", "\(server)"]
+        if isInside(client) { deletions.insert(filter + ["--reply-dst", "\(client)"]) }
+        if udpPorts.contains(port) { deletions.insert(filter + ["-p", "udp", "--orig-port-dst", "\(port)"]) }
+      }
+    }
+  }
+
+  func perform() async throws {
+    for filter in deletions { await TrackedFlow.delete(filter) }
+    try await offloaded { [tickles] in try TickleACK.send(to: tickles) }
+  }
+}

@@ -1,0 +1,32 @@
+import ClusterModel
+import Glibc
+import Sockets
+
+/// Makes the waiting end of a TCP connection find out whether the connection still exists.
+///
+/// A reset needs the right sequence number, which the node does not know. But TCP answers a segment outside its window
+/// with an ACK (RFC 9293, 3.10.7.4). A live peer ignores that ACK; otherwise it draws a valid reset.
+enum TickleACK {
+  /// Connection tracking would take these segments for new connections, and change their ports.
+  static let rule = "tcp flags == ack tcp sequence 0 tcp ackseq 0 notrack"
+
+  /// Sends one to the source of each direction, from its destination.
+  static func send(to directions: [TrackedFlow.Direction]) throws(SystemError) {
+    let socket = try Socket(AF_INET, .raw(protocol: Int32(IPPROTO_RAW)))
+    socket.set(SO_SNDBUFFORCE, to: Int32(16 << 20))
+    for direction in directions { socket.send(packet(to: direction), to: RawAddress(direction.source)) }
+  }
+
+  private static func packet(to direction: TrackedFlow.Direction) -> [UInt8] {
+    let tcp = UInt8(IPPROTO_TCP)
+    let addresses = direction.destination.bytes + direction.source.bytes
+    var segment = direction.destinationPort.bigEndian.nativeBytes + direction.sourcePort.bigEndian.nativeBytes
+    // The sequence and acknowledgement numbers, then the header's length, the ACK flag and the window.
+    segment += [UInt8](repeating: 0, count: 8) + [0x50, 0x10, 4, 0]
+    let pseudoHeader: [UInt8] = addresses + [0, tcp, 0, 20]
+    segment += ProbePacket.checksum(pseudoHeader + segment).bigEndian.nativeBytes + [0, 0]
+    // The kernel fills in the id and the checksum.
+    let header: [UInt8] = [0x45, 0, 0, 40, 0, 0, 0, 0, 64, tcp, 0, 0]
+    return header + addresses + segment
+  }
+}

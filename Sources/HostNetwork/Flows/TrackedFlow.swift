@@ -1,0 +1,48 @@
+import ClusterModel
+
+/// A TCP or UDP entry of the kernel's connection tracking.
+struct TrackedFlow {
+  struct Direction: Equatable {
+    var source: IPv4Address
+    var destination: IPv4Address
+    var sourcePort: UInt16
+    var destinationPort: UInt16
+  }
+
+  /// As the client sends.
+  var original: Direction
+  /// As the server answers.
+  var reply: Direction
+  var isAnswered: Bool
+  /// A TCP connection in which one end may be waiting for data.
+  var isOpen: Bool
+
+  var isTranslated: Bool { original.source != reply.destination || original.destination != reply.source }
+
+  static func all() async throws -> [TrackedFlow] {
+    // Room for the kernel's default maximum of 262,144 entries.
+    let listing = try await Tool.run("conntrack", ["-L", "-f", "ipv4"], outputLimit: 1 << 27)
+    guard listing.succeeded else { throw WarrenError(.internalError, "conntrack failed: \(listing.errors.trimmed)") }
+    return try await offloaded { listing.text.split(separator: "\n").compactMap(TrackedFlow.init) }
+  }
+
+  /// - Parameter filter: options of conntrack(8).
+  static func delete(_ filter: [String]) async { await Tool.runIgnoringOutput("conntrack", ["-D"] + filter) }
+
+  /// - Parameter line: of `conntrack -L`.
+  init?(_ line: Substring) {
+    let words = line.split(separator: " ")
+    let directions = words.indices.filter { words[$0].hasPrefix("src=") }.compactMap { start -> Direction? in
+      let values = words[start...].prefix(4).map { $0.drop { $0 != "=" }.dropFirst() }
+      guard values.count == 4, let source = IPv4Address(values[0]), let destination = IPv4Address(values[1]),
+        let from = UInt16(values[2]), let to = UInt16(values[3])
+      else { return nil }
+      return Direction(source: source, destination: destination, sourcePort: from, destinationPort: to)
+    }
+    guard directions.count == 2, words[0] == "tcp" || words[0] == "udp" else { return nil }
+    original = directions[0]
+    reply = directions[1]
+    isAnswered = !words.contains("[UNREPLIED]")
+    isOpen = ["ESTABLISHED", "FIN_WAIT", "CLOSE_WAIT"].contains(words[3])
+  }
+}
