@@ -1,9 +1,9 @@
 import ClusterModel
 import Glibc
-import SystemPackage
+package import SystemPackage
 
 extension Errno {
-  static func check(_ result: Int32) throws {
+  package static func check(_ result: Int32) throws {
     if result < 0 { throw Errno(rawValue: errno) }
   }
 

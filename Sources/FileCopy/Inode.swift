@@ -2,18 +2,18 @@ import Glibc
 import SystemPackage
 
 /// A file, directory or link, held by a descriptor. It stays the same object when its name is given to another.
-final class Inode: Sendable {
+package final class Inode: Sendable {
   /// Glibc's module lacks `O_PATH`. With it, opening a device or a pipe has no effect.
-  static let pathOnly: Int32 = 0o10_000_000
+  package static let pathOnly: Int32 = 0o10_000_000
   /// Each level of a tree holds a descriptor.
-  static let mostDepth = 200
+  package static let mostDepth = 200
 
-  let descriptor: Int32
+  package let descriptor: Int32
   /// From when it was opened.
   let status: stat
 
   /// - Parameter descriptor: the result of open(2). It is closed with this object.
-  init(_ descriptor: Int32) throws {
+  package init(_ descriptor: Int32) throws {
     try Errno.check(descriptor)
     var status = stat()
     let failure = fstat(descriptor, &status) == 0 ? nil : Errno(rawValue: errno)
@@ -35,10 +35,10 @@ final class Inode: Sendable {
   }
 
   /// Leads to this object, for the calls that take no `O_PATH` descriptor.
-  var path: String { "/proc/self/fd/\(descriptor)" }
+  package var path: String { "/proc/self/fd/\(descriptor)" }
 
   /// An entry of this directory, or nil. A link is not followed.
-  func entry(_ name: RawPath) throws -> Inode? {
+  package func entry(_ name: RawPath) throws -> Inode? {
     do {
       return try Inode(openat(descriptor, name.cString, Self.pathOnly | O_NOFOLLOW | O_CLOEXEC))
     } catch Errno.noSuchFileOrDirectory { return nil }
@@ -60,7 +60,7 @@ final class Inode: Sendable {
     return lines.first { $0.hasPrefix("mnt_id:") }.map(String.init)
   }
 
-  func linkTarget() throws -> RawPath {
+  package func linkTarget() throws -> RawPath {
     var buffer = RawPath(repeating: 0, count: Int(PATH_MAX))
     let count = readlinkat(descriptor, "", &buffer, Int(PATH_MAX))
     try Errno.check(Int32(count))
@@ -73,6 +73,16 @@ final class Inode: Sendable {
     while let name = try Self.nextName(in: directory) {
       if name != .dot, name != .dotDot { try await body(name) }
     }
+  }
+
+  package func names() throws -> [RawPath] {
+    guard let directory = opendir(path) else { throw Errno(rawValue: errno) }
+    defer { closedir(directory) }
+    var names: [RawPath] = []
+    while let name = try Self.nextName(in: directory) {
+      if name != .dot, name != .dotDot { names.append(name) }
+    }
+    return names
   }
 
   private static func nextName(in directory: OpaquePointer) throws -> RawPath? {

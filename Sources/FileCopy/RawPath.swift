@@ -1,5 +1,5 @@
 /// A file's name or path. Not a string, because names need not be UTF-8.
-typealias RawPath = [UInt8]
+package typealias RawPath = [UInt8]
 
 extension RawPath {
   static let slash = UInt8(ascii: "/")
@@ -7,6 +7,6 @@ extension RawPath {
   static let dotDot = RawPath("..".utf8)
 
   var components: [RawPath] { split(separator: Self.slash).map { RawPath($0) } }
-  var text: String { String(decoding: self, as: UTF8.self) }
-  var cString: [CChar] { map { CChar(truncatingIfNeeded: $0) } + [0] }
+  package var text: String { String(decoding: self, as: UTF8.self) }
+  package var cString: [CChar] { map { CChar(truncatingIfNeeded: $0) } + [0] }
 }

@@ -1,0 +1,25 @@
+import FileCopy
+import Foundation
+import SystemPackage
+
+/// The exclusive use of one directory of a `CopyStore`, for as long as this object lives.
+final class CopyClaim: Sendable {
+  let path: String
+  private let release: @Sendable () -> Void
+
+  init(path: String, release: @escaping @Sendable () -> Void) {
+    self.path = path
+    self.release = release
+  }
+
+  deinit { release() }
+
+  /// Makes it if it is missing. Blocks.
+  func openDirectory() throws -> Inode {
+    // A node that has only mounted paths has no directory for volumes yet.
+    for directory in [FilePath(path).removingLastComponent().string, path] {
+      if mkdir(directory, 0o700) != 0, errno != EEXIST { throw Errno(rawValue: errno) }
+    }
+    return try Inode(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC))
+  }
+}

@@ -1,0 +1,38 @@
+import Foundation
+
+/// For each inode of a kept copy, the version of the original that it equals.
+///
+/// It only saves work: a file without a matching entry is compared by content. So a missing, damaged or unknown file
+/// reads as empty. The file is the format number, then five 64-bit numbers for each entry, in the machine's byte order.
+struct CopyIndex: Sendable {
+  private static let format: UInt64 = 1
+  private static let entryWords = 5
+
+  var versions: [UInt64: FileStamp.Version] = [:]
+
+  init() {}
+
+  init(file: String) {
+    guard let bytes = FileManager.default.contents(atPath: file), bytes.count % (Self.entryWords * 8) == 8 else {
+      return
+    }
+    bytes.withUnsafeBytes { bytes in
+      func word(_ index: Int) -> UInt64 { bytes.loadUnaligned(fromByteOffset: index * 8, as: UInt64.self) }
+      guard word(0) == Self.format else { return }
+      for start in stride(from: 1, to: bytes.count / 8, by: Self.entryWords) {
+        versions[word(start)] = FileStamp.Version(
+          identity: .init(device: word(start + 1), inode: word(start + 2)),
+          size: Int(truncatingIfNeeded: word(start + 3)), changed: Int(truncatingIfNeeded: word(start + 4)))
+      }
+    }
+  }
+
+  func write(to file: String) throws {
+    var words = [Self.format]
+    for (inode, version) in versions where version != .unknown {
+      words += [inode, version.identity.device, version.identity.inode]
+      words += [UInt64(truncatingIfNeeded: version.size), UInt64(truncatingIfNeeded: version.changed)]
+    }
+    try replaceFile(file, with: words.withUnsafeBytes { Data($0) })
+  }
+}

@@ -1,0 +1,176 @@
+package import ClusterModel
+import FileCopy
+import Foundation
+import Synchronization
+import SystemPackage
+
+/// The point-in-time copies (`ID.copy/`) and dumps (`ID.dump/`) of a node. See docs/design/copies.md.
+///
+/// They are beside the volumes, because a reflink cannot cross file systems.
+package final class CopyStore: Sendable {
+  /// Runs the work while nothing writes to the originals, or throws.
+  package typealias Freeze = @Sendable (_ work: @escaping @Sendable () async throws -> Void) async throws -> Void
+
+  private static let pollInterval = Duration.milliseconds(100)
+  private static let mostLivePasses = 5
+
+  private let directories: VolumeDirectories
+  private let trust: StampTrust
+  private let clock: any Clock<Duration>
+  private let calls = TimedCalls(timeout: VolumeMounter.mountTimeout)
+  private let lookups = TimedCalls(timeout: .seconds(3))
+  private let claimed = Mutex<Set<String>>([])
+
+  /// - Parameter settleTime: longer than a tick of any file system's clock.
+  package init(
+    directories: VolumeDirectories, settleTime: Duration = .seconds(2), clock: any Clock<Duration> = .continuous
+  ) {
+    self.directories = directories
+    trust = StampTrust(settleTime: settleTime)
+    self.clock = clock
+  }
+
+  /// - Parameter hostPath: nil for a volume's own directory.
+  /// - Throws: `dataLoss` when it is missing.
+  package func locate(_ id: String, name: String, hostPath: String?) async throws -> OriginalData {
+    try await calls.run(id, "the file system of \(name)") { [directories] in
+      try OriginalData(id, name: name, hostPath: hostPath, in: directories)
+    }
+  }
+
+  /// The path without links; the path itself when it is missing or its file system does not answer.
+  package func realPath(_ path: String) async -> String {
+    (try? await lookups.run(path, path) { OriginalData.realPath(path) }) ?? path
+  }
+
+  package func dataPath(of id: String) -> String? { try? directories.data(id) }
+
+  /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing.
+  /// - Parameters:
+  ///   - originals: by the id under which each copy is kept.
+  ///   - body: gets the path of each copy.
+  package func withCopy<Value: Sendable>(
+    of originals: [String: OriginalData], freeze: Freeze, _ body: ([String: String]) async throws -> Value
+  ) async throws -> Value {
+    var claims: [String: CopyClaim] = [:]
+    // In one order, so that two groups cannot wait for each other.
+    for id in originals.keys.sorted() { claims[id] = try await claim("\(try directories.path(id)).copy") }
+    defer { withExtendedLifetime(claims) {} }
+    do {
+      try await update(originals, in: claims, freeze: freeze)
+    } catch let error as WarrenError where error.code == .resourceExhausted {
+      for claim in claims.values { _ = try? await directories.discard(claim.path) }
+      throw error
+    }
+    return try await body(claims.mapValues { "\($0.path)/\(MirrorPass.topName.text)" })
+  }
+
+  /// Writes a tar archive from a copy of its own, so that a slow client and a backup never wait for each other.
+  /// - Returns: why no copy could be made. Nothing was written then.
+  package func export(_ original: OriginalData, freeze: Freeze, to write: ArchiveWriter) async throws -> WarrenError? {
+    let id = VolumeID.random().rawValue
+    var isCopied = false
+    do {
+      try await withCopy(of: [id: original], freeze: freeze) { paths in
+        isCopied = true
+        for path in paths.values { try await Tar.archive(path, mayChange: false, to: write) }
+      }
+      // After a failure the periodic cleanup removes it.
+      try? await removeIdle { $0 != id }
+      return nil
+    } catch let error as WarrenError where !isCopied { return error }
+  }
+
+  /// Saves what `source` writes in a file, which lasts until `body` returns.
+  package func withDump<Value: Sendable>(
+    of id: String, name: String, from source: ArchiveSource, _ body: (String) async throws -> Value
+  ) async throws -> Value {
+    let claim = try await claim("\(try directories.path(id)).dump")
+    defer { withExtendedLifetime(claim) {} }
+    let path = "\(claim.path)/dump"
+    let outcome: Result<Value, any Error>
+    do {
+      try await Self.save(source, at: path, in: claim, name: name)
+      outcome = .success(try await body(path))
+    } catch { outcome = .failure(error) }
+    _ = try? await directories.discard(claim.path)
+    return try outcome.get()
+  }
+
+  /// Whether copies take room that will come back, on a disk that can wait for it.
+  package var willFreeRoom: Bool { !names.isEmpty && ((try? CopyRoom(in: directories.root))?.bytes ?? 0) > 0 }
+
+  /// Removes the dumps and copies that are not in use.
+  /// - Parameter isKept: asked just before each copy would be removed.
+  package func removeIdle(keeping isKept: (_ id: String) -> Bool) async throws {
+    for name in names {
+      if name.hasSuffix(".copy"), isKept(String(name.dropLast(".copy".count))) { continue }
+      guard let claim = claimIfIdle("\(directories.root)/\(name)") else { continue }
+      defer { withExtendedLifetime(claim) {} }
+      try await directories.discard(claim.path)
+    }
+  }
+
+  private var names: [String] {
+    VolumeDirectories.names(in: directories.root).filter { $0.hasSuffix(".copy") || $0.hasSuffix(".dump") }
+  }
+
+  private func update(
+    _ originals: [String: OriginalData], in claims: [String: CopyClaim], freeze: Freeze
+  ) async throws {
+    var group = try await ThreadCancellation.run { cancellation in
+      let members = originals.compactMap { id, original in claims[id].map { KeptCopy(of: original, claim: $0) } }
+      return try GroupCopy(members.sorted { $0.original.name < $1.original.name }, cancellation)
+    }
+    var last: Duration?
+    for _ in 0..<Self.mostLivePasses where group.wasBehind {
+      let took = try await clock.measure {
+        group = try await ThreadCancellation.run { [group, trust] in try group.updated(trust: trust, $0) }
+      }
+      // The passes have stopped getting shorter, so another would not shorten the freeze.
+      if let last, took > last / 2 { break }
+      last = took
+    }
+    // After a pass that found nothing to do, the copies show the moment at which that pass began.
+    if group.wasBehind {
+      let result = Mutex(group)
+      try await freeze { [group] in
+        let frozen = try await ThreadCancellation.run { try group.updated(trust: .never, $0) }
+        result.withLock { $0 = frozen }
+      }
+      group = result.withLock { $0 }
+    }
+    try await onOwnThread { [group] in try group.saveIndexes() }
+  }
+
+  private static func save(_ source: ArchiveSource, at path: String, in claim: CopyClaim, name: String) async throws {
+    do {
+      try await BlockingExecutor.run {
+        _ = try claim.openDirectory()
+        let file = try Inode(open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600))
+        try await source { piece in
+          try CopyRoom(on: file.descriptor).requireReserve()
+          try FileDescriptor(rawValue: file.descriptor).writeAll(piece)
+        }
+        // Reports the errors of delayed writes.
+        try Errno.check(fdatasync(file.descriptor))
+      }
+    } catch Errno.noSpace, Errno.diskQuotaExceeded {
+      throw WarrenError(.resourceExhausted, "no room for the dump of \(name) in \(claim.path); free some space")
+    } catch let error as Errno {
+      throw WarrenError(.failedPrecondition, "cannot write the dump of \(name) to \(path); \(error); check that disk")
+    }
+  }
+
+  private func claim(_ path: String) async throws -> CopyClaim {
+    while true {
+      if let claim = claimIfIdle(path) { return claim }
+      try await clock.sleep(for: Self.pollInterval)
+    }
+  }
+
+  private func claimIfIdle(_ path: String) -> CopyClaim? {
+    guard claimed.withLock({ $0.insert(path).inserted }) else { return nil }
+    return CopyClaim(path: path) { self.claimed.withLock { _ = $0.remove(path) } }
+  }
+}

@@ -1,0 +1,116 @@
+import Dispatch
+import FileCopy
+import Glibc
+import Synchronization
+import SystemPackage
+
+/// Gives a file the contents of another: by a reflink, or by writing the blocks that differ. All calls block.
+struct FileContents: Sendable {
+  // The Glibc module lacks these three.
+  private static let ficlone: UInt = 0x4004_9409
+  private static let seekData: Int32 = 3
+  private static let noAccessTime: Int32 = 0o1_000_000
+
+  private static let blockBytes = 4096
+  /// Two of them fit the processor's cache.
+  private static let chunkBytes = 128 << 10
+  /// Segments are compared in parallel, on the cores that the frozen writers leave idle.
+  private static let segmentBytes = 8 << 20
+  private static let mostSegments = 8
+
+  private let original: Inode
+  private let copy: Inode
+  private let cancellation: ThreadCancellation
+
+  /// Both must be regular files.
+  init(of original: Inode, to copy: Inode, cancellation: ThreadCancellation) throws {
+    let reading = open(original.path, O_RDONLY | O_CLOEXEC | Self.noAccessTime)
+    self.original = try Inode(reading < 0 && errno == EPERM ? open(original.path, O_RDONLY | O_CLOEXEC) : reading)
+    self.copy = try Inode(open(copy.path, O_RDWR | O_CLOEXEC))
+    self.cancellation = cancellation
+  }
+
+  static func supportsReflinks(in directory: String) throws -> Bool {
+    let files = try ["from", "to"].map { name in
+      defer { unlink("\(directory)/\(name)") }
+      return try Inode(open("\(directory)/\(name)", O_RDWR | O_CREAT | O_CLOEXEC, 0o600))
+    }
+    return withExtendedLifetime(files) { ioctl(files[1].descriptor, ficlone, files[0].descriptor) == 0 }
+  }
+
+  /// A write to a mapped page that is already dirty changes no timestamp. After writeback the next one does.
+  func flushOriginal() throws {
+    if fdatasync(original.descriptor) != 0, errno != EINVAL, errno != EROFS { throw Errno(rawValue: errno) }
+  }
+
+  func update() throws {
+    let size = try FileStamp(original).version.size
+    if try FileStamp(copy).version.size != size { try Errno.check(ftruncate(copy.descriptor, size)) }
+    if size == 0 || ioctl(copy.descriptor, Self.ficlone, original.descriptor) == 0 { return }
+    let segments = min(size / Self.segmentBytes, Self.mostSegments)
+    if segments < 2 { return try update(0..<size) }
+    let length = size / segments / Self.chunkBytes * Self.chunkBytes
+    let failure = Mutex<(any Error)?>(nil)
+    DispatchQueue.concurrentPerform(iterations: segments) { number in
+      let start = number * length
+      do { try update(start..<(number == segments - 1 ? size : start + length)) } catch {
+        failure.withLock { $0 = error }
+      }
+    }
+    if let error = failure.withLock({ $0 }) { throw error }
+  }
+
+  private func update(_ range: Range<Int>) throws {
+    let wanted = UnsafeMutableRawPointer.allocate(byteCount: min(range.count, Self.chunkBytes), alignment: 64)
+    defer { wanted.deallocate() }
+    let present = UnsafeMutableRawPointer.allocate(byteCount: min(range.count, Self.chunkBytes), alignment: 64)
+    defer { present.deallocate() }
+    var offset = range.lowerBound
+    while true {
+      try cancellation.check()
+      let data = Self.nextData(in: original, from: offset)
+      if data > offset { offset = min(data, Self.nextData(in: copy, from: offset)) }
+      guard offset < range.upperBound else { return }
+      let count = min(Self.chunkBytes, range.upperBound - offset)
+      try Self.read(original, into: wanted, count: count, at: offset)
+      try Self.read(copy, into: present, count: count, at: offset)
+      if memcmp(wanted, present, count) != 0 { try write(wanted, over: present, count: count, at: offset) }
+      offset += count
+    }
+  }
+
+  /// Blocks that are equal are not written, so holes stay holes.
+  private func write(_ wanted: UnsafeRawPointer, over present: UnsafeRawPointer, count: Int, at offset: Int) throws {
+    try CopyRoom(on: copy.descriptor).requireReserve()
+    var start = 0
+    while start < count {
+      var end = start
+      while end < count, memcmp(wanted + end, present + end, min(Self.blockBytes, count - end)) != 0 {
+        end = min(end + Self.blockBytes, count)
+      }
+      if end > start {
+        let bytes = UnsafeRawBufferPointer(start: wanted + start, count: end - start)
+        try FileDescriptor(rawValue: copy.descriptor).writeAll(toAbsoluteOffset: Int64(offset + start), bytes)
+      }
+      start = end + Self.blockBytes
+    }
+  }
+
+  private static func nextData(in file: Inode, from offset: Int) -> Int {
+    let found = lseek(file.descriptor, offset, seekData)
+    if found >= 0 { return found }
+    return errno == ENXIO ? .max : offset
+  }
+
+  /// A file that has shrunk reads as zeros. Its stamp has changed, so the next pass corrects that.
+  private static func read(_ file: Inode, into buffer: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
+    var done = 0
+    while done < count {
+      let rest = UnsafeMutableRawBufferPointer(start: buffer + done, count: count - done)
+      let got = try FileDescriptor(rawValue: file.descriptor).read(fromAbsoluteOffset: Int64(offset + done), into: rest)
+      if got == 0 { break }
+      done += got
+    }
+    memset(buffer + done, 0, count - done)
+  }
+}

@@ -1,0 +1,65 @@
+import FileCopy
+import Glibc
+import SystemPackage
+
+/// What stat(2) says about a file. A settled file whose stamp is the same has not changed.
+struct FileStamp: Equatable, Sendable {
+  struct Identity: Hashable, Sendable {
+    var device: UInt64
+    var inode: UInt64
+  }
+
+  /// The part that an index keeps. Every change of a file moves its ctime, and no program can set that.
+  struct Version: Equatable, Sendable {
+    /// Equal to that of no file.
+    static let unknown = Version(identity: Identity(device: 0, inode: 0), size: -1, changed: 0)
+
+    var identity: Identity
+    var size: Int
+    /// The ctime in nanoseconds.
+    var changed: Int
+  }
+
+  let version: Version
+  let mode: UInt32
+  let uid: UInt32
+  let gid: UInt32
+  let links: Int
+  let deviceNumber: UInt64
+  let allocatedBytes: Int
+  let modifiedSeconds: Int
+  let modifiedNanoseconds: Int
+
+  var type: UInt32 { mode & S_IFMT }
+  var inode: UInt64 { version.identity.inode }
+
+  init(_ file: Inode) throws {
+    var status = stat()
+    try Errno.check(fstat(file.descriptor, &status))
+    self.init(status)
+  }
+
+  /// Nil when there is no such entry. A link is not followed.
+  init?(_ name: RawPath, in directory: Inode) throws {
+    var status = stat()
+    if fstatat(directory.descriptor, name.cString, &status, AT_SYMLINK_NOFOLLOW) != 0 {
+      if errno == ENOENT { return nil }
+      throw Errno(rawValue: errno)
+    }
+    self.init(status)
+  }
+
+  private init(_ status: stat) {
+    version = Version(
+      identity: Identity(device: UInt64(status.st_dev), inode: UInt64(status.st_ino)), size: status.st_size,
+      changed: status.st_ctim.tv_sec &* 1_000_000_000 &+ status.st_ctim.tv_nsec)
+    mode = status.st_mode
+    uid = status.st_uid
+    gid = status.st_gid
+    links = Int(status.st_nlink)
+    deviceNumber = UInt64(status.st_rdev)
+    allocatedBytes = status.st_blocks &* 512
+    modifiedSeconds = status.st_mtim.tv_sec
+    modifiedNanoseconds = status.st_mtim.tv_nsec
+  }
+}

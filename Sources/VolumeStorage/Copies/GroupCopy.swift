@@ -1,0 +1,38 @@
+import ClusterModel
+
+/// The copies of the volumes and paths that must show the same moment. All calls block.
+struct GroupCopy: Sendable {
+  private var members: [KeptCopy]
+  /// Whether the last update found anything to do.
+  private(set) var wasBehind = true
+
+  /// - Throws: `resourceExhausted` unless all of them fit.
+  init(_ members: [KeptCopy], _ cancellation: ThreadCancellation) throws {
+    self.members = members
+    guard let first = members.first else { return }
+    let growth = try members.map { try $0.growth(cancellation) }
+    let bytes = growth.map(\.bytes).reduce(0, &+)
+    let files = growth.map(\.files).reduce(0, +)
+    let room = try CopyRoom(in: first.claim.path)
+    if bytes <= room.bytes, files <= room.files { return }
+    let lack =
+      bytes > room.bytes
+      ? "\(ByteCount.text(Int64(bytes))), and the node's disk can spare \(ByteCount.text(Int64(room.bytes)))"
+      : "\(files) inodes, and the node's disk can spare \(room.files)"
+    let names = members.map(\.original.name).joined(separator: ", ")
+    throw WarrenError(.resourceExhausted, "no room for a copy of \(names): it needs \(lack)")
+  }
+
+  func updated(trust: StampTrust, _ cancellation: ThreadCancellation) throws -> GroupCopy {
+    var group = self
+    group.wasBehind = false
+    for index in members.indices where try group.members[index].update(trust: trust, cancellation) {
+      group.wasBehind = true
+    }
+    return group
+  }
+
+  func saveIndexes() throws {
+    for member in members { try member.saveIndex() }
+  }
+}

@@ -1,0 +1,87 @@
+import CLinux
+import ClusterModel
+import FileCopy
+import Glibc
+import SystemPackage
+
+/// The copy of one volume or path: `data` and its `index`, in a directory that only root can enter. All calls block.
+///
+/// The index is off the disk before the copy changes, and is written after the copy is on the disk. So after a crash
+/// at any step, the index is either true or missing.
+struct KeptCopy: Sendable {
+  /// The room that an update takes.
+  struct Growth {
+    var bytes: Int
+    var files: Int
+  }
+
+  let original: OriginalData
+  /// Held here, so that it lasts as long as a thread that was abandoned still writes.
+  let claim: CopyClaim
+  private var index: CopyIndex
+  private var hasChanged = false
+
+  private var indexFile: String { "\(claim.path)/index" }
+
+  init(of original: OriginalData, claim: CopyClaim) {
+    self.original = original
+    self.claim = claim
+    index = CopyIndex(file: "\(claim.path)/index")
+  }
+
+  func growth(_ cancellation: ThreadCancellation) throws -> Growth {
+    do {
+      let directory = try claim.openDirectory()
+      let own = try FileStamp(directory).version.identity
+      let shared = try FileContents.supportsReflinks(in: claim.path) ? own.device : nil
+      let wanted = try TreeUsage(of: try original.open(), forbidding: own, cancellation)
+      let present = try TreeUsage(of: try directory.entry(MirrorPass.topName), forbidding: own, cancellation)
+      return Growth(
+        bytes: max(wanted.bytes(exceptOn: shared) - present.bytes(exceptOn: nil), 0),
+        files: max(wanted.files - present.files, 0))
+    } catch let error as Errno { throw failure(error, at: []) }
+  }
+
+  /// - Returns: whether anything was not known to be equal.
+  mutating func update(trust: StampTrust, _ cancellation: ThreadCancellation) throws -> Bool {
+    var position: [RawPath] = []
+    do {
+      var pass = MirrorPass(in: try claim.openDirectory(), previous: index, trust: trust, cancellation: cancellation) {
+        [self] in
+        if !hasChanged { try removeIndex() }
+      }
+      defer { position = pass.path }
+      try pass.run(from: try original.open())
+      index = pass.index
+      hasChanged = hasChanged || pass.changes > 0
+      return pass.changes > 0
+    } catch let error as Errno { throw failure(error, at: position) }
+  }
+
+  func saveIndex() throws {
+    guard hasChanged else { return }
+    let code = clinux_sync_file_system(claim.path)
+    if code != 0 { throw failure(Errno(rawValue: code), at: []) }
+    // Without an index the next copy only takes longer.
+    try? index.write(to: indexFile)
+  }
+
+  private func removeIndex() throws {
+    if unlink(indexFile) != 0, errno != ENOENT { throw Errno(rawValue: errno) }
+    try VolumeDirectories.syncBlocking([claim.path])
+  }
+
+  private func failure(_ error: Errno, at position: [RawPath]) -> WarrenError {
+    if error == .noSpace || error == .diskQuotaExceeded {
+      return WarrenError(.resourceExhausted, "no room for a copy of \(original.name): the node's disk is nearly full")
+    }
+    let file = ([original.path] + position.dropFirst().map(\.text)).joined(separator: "/").clipped(toBytes: 300)
+    let reason =
+      switch error {
+      case .deadlock: "contains Warren's own volumes; name a directory below it"
+      case .fileNameTooLong: "is more than \(Inode.mostDepth) directories deep; remove or move it"
+      default: "failed with: \(error.description.lowercased()); check it and the node's disk"
+      }
+    return WarrenError(.failedPrecondition, "cannot copy \(original.name); \(file.quoted) \(reason)")
+  }
+}

@@ -1,0 +1,165 @@
+import CLinux
+import FileCopy
+import Glibc
+import SystemPackage
+
+/// One walk that makes a copy equal to its original. It blocks.
+///
+/// The original may change meanwhile. Each step names one entry of an open directory and follows no link, so a
+/// container cannot lead the walk out of its data.
+struct MirrorPass {
+  static let topName = RawPath("data".utf8)
+  /// A restore stages its files beside the data that they replace.
+  private static let stagingPrefix = RawPath(".warren-restore-".utf8)
+
+  private struct FirstLink {
+    var path: [RawPath]
+    var inode: UInt64
+  }
+
+  private let directory: Inode
+  private let previous: CopyIndex
+  private let trust: StampTrust
+  private let cancellation: ThreadCancellation
+  private let beforeFirstChange: () throws -> Void
+  private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
+
+  private(set) var index = CopyIndex()
+  /// Entries that were not known to be equal.
+  private(set) var changes = 0
+  /// Of the current entry, below `directory`. After an error it names the entry that failed.
+  private(set) var path: [RawPath] = []
+
+  /// - Parameter directory: holds the copy, under `topName`.
+  init(
+    in directory: Inode, previous: CopyIndex, trust: StampTrust, cancellation: ThreadCancellation,
+    beforeFirstChange: @escaping () throws -> Void
+  ) {
+    self.directory = directory
+    self.previous = previous
+    self.trust = trust
+    self.cancellation = cancellation
+    self.beforeFirstChange = beforeFirstChange
+  }
+
+  static func copiedNames(in directory: Inode) throws -> Set<RawPath> {
+    Set(try directory.names().filter { !$0.starts(with: stagingPrefix) })
+  }
+
+  mutating func run(from original: Inode) throws {
+    path = [Self.topName]
+    index.versions.reserveCapacity(previous.versions.count)
+    try mirror(original, as: Self.topName, in: directory)
+  }
+
+  private mutating func mirror(_ original: Inode, as name: RawPath, in parent: Inode) throws {
+    let now = Int(clinux_realtime())
+    let stamp = try FileStamp(original)
+    if try keepsUnchanged(stamp, as: name, in: parent) { return }
+    if let first = firstLink(of: stamp) { return try link(first, as: name, in: parent) }
+    let before = changes
+    let copy = try reusable(name, in: parent, for: original, stamp) ?? create(name, in: parent, for: original, stamp)
+    let inode = try FileStamp(copy).inode
+    let isCurrent = changes == before && previous.versions[inode] == stamp.version
+    if !isCurrent { try noteChange() }
+    let isCovered = !isCurrent && trust.covers(original.descriptor)
+    if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy) }
+    if stamp.type == S_IFREG {
+      let contents = try FileContents(of: original, to: copy, cancellation: cancellation)
+      // Between the stamp and the read. In any other order, later writes through mmap go unnoticed.
+      if isCovered { try contents.flushOriginal() }
+      try contents.update()
+    }
+    if changes != before { try FileAttributes.copy(of: original, stamp, to: copy) }
+    record(stamp, at: inode, isTrusted: isCurrent || (isCovered && trust.isSettled(stamp, at: now)))
+  }
+
+  private mutating func mirrorEntries(of original: Inode, in copy: Inode) throws {
+    if path.count > Inode.mostDepth { throw Errno.fileNameTooLong }
+    let names = try Self.copiedNames(in: original)
+    for name in try copy.names() where !names.contains(name) { try remove(name, in: copy) }
+    for name in names {
+      try cancellation.check()
+      path.append(name)
+      let isUnchanged = try FileStamp(name, in: original).map { try keepsUnchanged($0, as: name, in: copy) } ?? false
+      if !isUnchanged {
+        if let entry = try original.entry(name) {
+          try mirror(entry, as: name, in: copy)
+        } else {
+          try remove(name, in: copy)
+        }
+      }
+      path.removeLast()
+    }
+  }
+
+  /// Opens nothing, because most of a freeze is spent here when there are many files.
+  private mutating func keepsUnchanged(_ stamp: FileStamp, as name: RawPath, in parent: Inode) throws -> Bool {
+    guard stamp.type != S_IFDIR, let copy = try FileStamp(name, in: parent) else { return false }
+    if let first = firstLink(of: stamp) { return first.inode == copy.inode }
+    guard index.versions[copy.inode] == nil, previous.versions[copy.inode] == stamp.version else { return false }
+    record(stamp, at: copy.inode, isTrusted: true)
+    return true
+  }
+
+  private func firstLink(of stamp: FileStamp) -> FirstLink? {
+    stamp.links > 1 && stamp.type != S_IFDIR ? firstLinks[stamp.version.identity] : nil
+  }
+
+  private mutating func record(_ stamp: FileStamp, at inode: UInt64, isTrusted: Bool) {
+    index.versions[inode] = isTrusted ? stamp.version : .unknown
+    guard stamp.links > 1, stamp.type != S_IFDIR else { return }
+    firstLinks[stamp.version.identity] = FirstLink(path: path, inode: inode)
+  }
+
+  private func reusable(_ name: RawPath, in parent: Inode, for original: Inode, _ stamp: FileStamp) throws -> Inode? {
+    guard let copy = try parent.entry(name) else { return nil }
+    let present = try FileStamp(copy)
+    guard present.type == stamp.type, present.deviceNumber == stamp.deviceNumber else { return nil }
+    // A former hard link, whose inode already stands for another file.
+    if index.versions[present.inode] != nil { return nil }
+    if stamp.type == S_IFLNK, try copy.linkTarget() != original.linkTarget() { return nil }
+    return copy
+  }
+
+  private mutating func create(
+    _ name: RawPath, in parent: Inode, for original: Inode, _ stamp: FileStamp
+  ) throws -> Inode {
+    try remove(name, in: parent)
+    try CopyRoom(on: parent.descriptor).requireReserve()
+    switch stamp.type {
+    case S_IFDIR: try Errno.check(mkdirat(parent.descriptor, name.cString, 0o700))
+    case S_IFLNK: try Errno.check(symlinkat(try original.linkTarget().cString, parent.descriptor, name.cString))
+    default: try Errno.check(mknodat(parent.descriptor, name.cString, stamp.type | 0o600, dev_t(stamp.deviceNumber)))
+    }
+    return try Self.existing(name, in: parent)
+  }
+
+  private mutating func link(_ first: FirstLink, as name: RawPath, in parent: Inode) throws {
+    try remove(name, in: parent)
+    let target = try first.path.reduce(directory) { try Self.existing($1, in: $0) }
+    try withExtendedLifetime(target) {
+      try Errno.check(linkat(AT_FDCWD, target.path, parent.descriptor, name.cString, AT_SYMLINK_FOLLOW))
+    }
+  }
+
+  private mutating func remove(_ name: RawPath, in parent: Inode) throws {
+    try noteChange()
+    if unlinkat(parent.descriptor, name.cString, 0) == 0 || errno == ENOENT { return }
+    guard errno == EISDIR else { throw Errno(rawValue: errno) }
+    let inner = try Self.existing(name, in: parent)
+    for entry in try inner.names() { try remove(entry, in: inner) }
+    try Errno.check(unlinkat(parent.descriptor, name.cString, AT_REMOVEDIR))
+  }
+
+  private mutating func noteChange() throws {
+    try cancellation.check()
+    if changes == 0 { try beforeFirstChange() }
+    changes += 1
+  }
+
+  private static func existing(_ name: RawPath, in directory: Inode) throws -> Inode {
+    guard let entry = try directory.entry(name) else { throw Errno.noSuchFileOrDirectory }
+    return entry
+  }
+}

@@ -1,0 +1,81 @@
+import ClusterModel
+import FileCopy
+import Foundation
+import SystemPackage
+
+/// A volume's directory, or a directory or file of the user, that was found on this node.
+package struct OriginalData: Sendable {
+  private static let mostLinks = 40
+
+  /// For messages.
+  package let name: String
+  /// Without links.
+  package let path: String
+
+  /// Blocks.
+  /// - Parameter hostPath: nil for a volume's own directory.
+  init(_ id: String, name: String, hostPath: String?, in directories: VolumeDirectories) throws {
+    self.name = name
+    let given = try hostPath ?? directories.data(id)
+    guard let real = Self.realPath(given) else {
+      throw WarrenError(.dataLoss, "the data of \(name) is not at \(given); its disk may not be mounted; mount it")
+    }
+    guard hostPath != nil else {
+      path = real
+      return
+    }
+    let notes = PathNotes(directories: directories).all()
+    path = try Self.resolve(given) { notes.values.compactMap(\.path).compactMap(Self.realPath) }
+    if let point = notes[id]?.mountPoint, (try? firstNames(1, in: path))?.isEmpty == true,
+      try !MountTable.current().mountPoints.contains(point)
+    {
+      throw WarrenError(.dataLoss, "\(given) had data and is empty; its disk may not be mounted at \(point); mount it")
+    }
+  }
+
+  /// Blocks. Nil when there is no such file.
+  static func realPath(_ path: String) -> String? {
+    guard let real = realpath(path, nil) else { return nil }
+    defer { free(real) }
+    return String(cString: real)
+  }
+
+  /// Blocks. Fails if a part of the path has become a link.
+  func open() throws -> Inode {
+    var current = try Inode(Glibc.open("/", Inode.pathOnly | O_CLOEXEC))
+    for part in path.utf8.split(separator: UInt8(ascii: "/")) {
+      guard let next = try current.entry(RawPath(part)), try FileStamp(next).type != S_IFLNK else {
+        throw Errno.noSuchFileOrDirectory
+      }
+      current = next
+    }
+    return current
+  }
+
+  /// Follows the user's links. A link in a directory that containers mount may be theirs, and must not lead out of it.
+  private static func resolve(_ path: String, mounted: () -> [String]) throws -> String {
+    var rest = Array(FilePath(path).components)[...]
+    var current = FilePath("/")
+    var links: [String] = []
+    while let part = rest.popFirst() {
+      let next = current.appending(part).lexicallyNormalized()
+      guard links.count < mostLinks,
+        let target = try? FileManager.default.destinationOfSymbolicLink(atPath: next.string)
+      else {
+        current = next
+        continue
+      }
+      links.append(next.string)
+      if FilePath(target).isAbsolute { current = "/" }
+      rest.insert(contentsOf: FilePath(target).components, at: rest.startIndex)
+    }
+    for directory in links.isEmpty ? [] : mounted() where !current.string.isWithin(directory) {
+      guard let link = links.first(where: { $0.isWithin(directory) }) else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "cannot copy \(path); the link \(link.quoted) leads out of \(directory), where a container could have made it; "
+          + "if the link is yours, mount its target in its place")
+    }
+    return current.string
+  }
+}

@@ -1,0 +1,19 @@
+import Synchronization
+
+/// Tells blocking work that the task which waited for it was cancelled.
+final class ThreadCancellation: Sendable {
+  private let isCancelled = Atomic(false)
+
+  /// On cancellation it throws at once, and the work ends at its next `check`.
+  static func run<Value: Sendable>(
+    _ work: @escaping @Sendable (ThreadCancellation) throws -> Value
+  ) async throws -> Value {
+    let cancellation = ThreadCancellation()
+    defer { cancellation.isCancelled.store(true, ordering: .relaxed) }
+    return try await onOwnThread { try work(cancellation) }
+  }
+
+  func check() throws {
+    if isCancelled.load(ordering: .relaxed) { throw CancellationError() }
+  }
+}
