@@ -12,12 +12,14 @@ extension Containers {
   /// - Returns: how it ended when this call found its last trace; nil when nothing had run.
   @discardableResult
   package func delete(_ id: String) async throws -> ExitStatus? {
+    try await freezer.whileThawed(id) {}
     let exit = try await deleteTask(id)
     async let record: Void = deleteRecord(id)
     async let snapshot: Void = deleteSnapshot(id)
     try await record
     try await snapshot
-    try await deleteCgroups(id)
+    try await freezer.whileThawed(id) { try await deleteCgroups(id) }
+    freezer.forget(id)
     return exit
   }
 

@@ -14,7 +14,7 @@ extension Containers {
   /// - Throws: `WarrenError` when there is nothing to run it in: the container does not run; or when there is no such user.
   package func exec(
     in id: String, _ command: ExecCommand, input: AsyncStream<ExecInput>, leavesNoZombies: Bool = false,
-    isPrivileged: Bool = false
+    isPrivileged: Bool = false, isDump: Bool = false
   ) async throws -> AsyncThrowingStream<ExecOutput, any Error> {
     guard !command.arguments.isEmpty else { throw WarrenError(.invalidArgument, "no command to run was given; name a program") }
     var process = try await execProcess(id, command)
@@ -24,12 +24,13 @@ extension Containers {
     }
     let execID = "exec-" + Identifier<ExecCommand>.random().rawValue
     let exec = ExecProcess(
-      containers: self, containerID: id, execID: execID, hasTerminal: command.tty, leavesNoZombies: leavesNoZombies,
+      containers: self, containerID: id, execID: isDump ? Self.dumpID : execID, hasTerminal: command.tty,
+      leavesNoZombies: leavesNoZombies,
       fifos: try ExecFIFOs(directory: "\(configuration.runDirectory)/exec/\(execID)", hasErrorStream: !command.tty))
     do {
       // Not cut short by cancellation: a command whose output nobody takes while it starts holds up all that is asked of its container.
-      let streams = try await ContainerdClient.finishing { [process] in
-        try await exec.start(process, size: command.size)
+      let streams = try await freezer.whileThawed(id) { [process] in
+        try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }
       return exec.run(streams, input: input)
     } catch {

@@ -13,6 +13,7 @@ package struct Containers: Sendable {
   let configuration: ContainerConfiguration
   let logger: Logger
   let appArmor = AppArmor()
+  package let freezer: ContainerFreezer
 
   /// Written on snapshots, so that one whose container is gone is found.
   static let containerLabel = "warren.container"
@@ -28,6 +29,7 @@ package struct Containers: Sendable {
     self.client = client
     self.configuration = configuration
     logger = client.logger
+    freezer = ContainerFreezer(cgroups: ContainerCgroups(namespace: client.namespace), clock: configuration.clock)
   }
 
   /// Every container, including those of which only a part is left.
@@ -52,8 +54,10 @@ package struct Containers: Sendable {
   /// - Returns: its pid on the node.
   /// - Throws: `WarrenError` with the runtime's words, for example when there is no such program in the image.
   package func start(_ id: String) async throws -> Int {
-    let response = try await client.call("start the container \(id)") { metadata, options in
-      try await client.tasks.start(.with { $0.containerID = id }, metadata: metadata, options: options)
+    let response = try await freezer.whileThawed(id) {
+      try await client.call("start the container \(id)") { metadata, options in
+        try await client.tasks.start(.with { $0.containerID = id }, metadata: metadata, options: options)
+      }
     }
     return Int(response.pid)
   }
@@ -66,7 +70,7 @@ package struct Containers: Sendable {
     guard try await process(id) != nil else { return nil }
     let chosen = if let signal { signal } else { try await stopSignal(id) }
     try await kill(id, chosen)
-    if let exit = try await wait(id, atMost: grace) { return exit }
+    if let exit = try await wait(id, grace: grace) { return exit }
     logger.info("container.stop.grace-over", metadata: ["container": "\(id)", "signal": "\(chosen)"])
     try await kill(id, .kill, all: true)
     return try await wait(id)
@@ -74,6 +78,10 @@ package struct Containers: Sendable {
 
   /// Sends a signal; nothing happens when no process is left.
   package func kill(_ id: String, _ signal: Signal, all: Bool = false) async throws {
+    try await freezer.whileThawed(id) { try await send(signal, to: id, all: all) }
+  }
+
+  private func send(_ signal: Signal, to id: String, all: Bool) async throws {
     do {
       try await client.call("send \(signal) to the container \(id)") { metadata, options in
         let request = Containerd_Services_Tasks_V1_KillRequest.with {

@@ -89,15 +89,21 @@ struct ExecProcess: Sendable {
           await outputs.send(.exit(code))
           outputs.finish()
         } catch {
-          // containerd's signal reaches the command alone, and not what it has started.
-          let cgroups = ContainerCgroups(namespace: containers.client.namespace)
-          if leavesNoZombies, cgroups.contains(streams.pid, in: containerID) { await ProcessTree.kill(streams.pid) }
-          cgroups.endGroup(streams.pid, of: containerID)
-          await remove()
+          await abort(streams.pid)
           outputs.fail(error)
         }
       })
     return AsyncThrowingStream { try await reader.next() }
+  }
+
+  func abort(_ pid: Int32) async {
+    // A frozen process neither dies nor collects its children. In a task of its own, as this one may be cancelled.
+    await Task { try? await containers.freezer.whileThawed(containerID) {} }.value
+    // containerd's signal reaches the command alone, and not what it has started.
+    let cgroups = ContainerCgroups(namespace: containers.client.namespace)
+    if leavesNoZombies, cgroups.contains(pid, in: containerID) { await ProcessTree.kill(pid) }
+    cgroups.endGroup(pid, of: containerID)
+    await remove()
   }
 
   /// A command whose output is not taken waits, as it would for a slow terminal.
@@ -141,6 +147,11 @@ struct ExecProcess: Sendable {
       group.cancelAll()
       // A write that waits for a reader would wait for ever now.
       streams.stdin.close(promise: nil)
+      if execID == Containers.dumpID, result == 0 {
+        // A dump that was cut short must not pass as complete.
+        try await drained
+        return result
+      }
       let limit = Task {
         // A reader may take its time over what the command had written.
         let before = flow.withLockedValue { $0.taken }

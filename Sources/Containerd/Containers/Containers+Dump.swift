@@ -1,0 +1,25 @@
+package import ClusterModel
+
+extension Containers {
+  /// Fixed, so that the next daemon finds the command.
+  static let dumpID = "dump"
+
+  /// Runs a command whose output must be complete. Only one at a time may run in a container.
+  /// - Returns: nil when the container does not run.
+  package func dump(in id: String, _ arguments: [String]) async throws -> AsyncThrowingStream<ExecOutput, any Error>? {
+    guard try await process(id)?.status == .running else { return nil }
+    await endDump(in: id)
+    return try await exec(
+      in: id, ExecCommand(arguments: arguments), input: AsyncStream { $0.finish() }, leavesNoZombies: true,
+      isDump: true)
+  }
+
+  /// Ends a dump that has lost its reader. It would wait for ever, and keep its locks in the database.
+  package func endDump(in id: String) async {
+    let directory = "\(configuration.runDirectory)/exec/\(Identifier<ExecCommand>.random())"
+    guard let fifos = try? ExecFIFOs(directory: directory, hasErrorStream: false) else { return }
+    let dump = ExecProcess(
+      containers: self, containerID: id, execID: Self.dumpID, hasTerminal: false, leavesNoZombies: true, fifos: fifos)
+    do { await dump.abort(try await dump.startedPID() ?? 0) } catch { fifos.remove() }
+  }
+}

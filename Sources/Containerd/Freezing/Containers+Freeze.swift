@@ -1,0 +1,30 @@
+import ClusterModel
+
+extension Containers {
+  /// Runs `work` while the containers are frozen. Starts, signals and commands wait meanwhile.
+  /// - Parameter work: cancelled at the limit, and must return at once then.
+  /// - Returns: for how long they were frozen.
+  /// - Throws: `DeadlineExceeded` at the limit.
+  package func whileFrozen(
+    _ ids: Set<String>, limit: Duration, _ work: @escaping @Sendable () async throws -> Void
+  ) async throws -> Duration {
+    for id in ids where !freezer.canFreeze(id) {
+      guard let found = try await process(id), found.status != .stopped else { continue }
+      throw WarrenError(
+        .failedPrecondition, "cannot freeze the container \(id); it has no cgroup freezer; enable that in the kernel")
+    }
+    return try await freezer.whileFrozen(ids, limit: limit, work)
+  }
+
+  /// Time in a freeze does not count against `grace`.
+  /// - Returns: nil when it still runs.
+  func wait(_ id: String, grace: Duration) async throws -> ExitStatus? {
+    var left = grace
+    repeat {
+      let before = try await freezer.frozenTime(of: id)
+      if let exit = try await wait(id, atMost: left) { return exit }
+      left = min(left, try await freezer.frozenTime(of: id) - before)
+    } while left > .zero
+    return nil
+  }
+}
