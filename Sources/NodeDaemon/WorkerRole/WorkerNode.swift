@@ -89,9 +89,10 @@ struct WorkerNode: Service {
       directory: "\(data)/volumes", notesDirectory: "\(data)/paths",
       runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
       checkBinds: { [containers] in try await containers.checkMounts($0) })
+    let copies = DataCopier(volumes: volumes, containers: containers, now: { .now }, logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), volumes: volumes, catalog: catalog, ownPorts: ownPorts,
+      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger))
     node.keys = keys
@@ -100,7 +101,7 @@ struct WorkerNode: Service {
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(
-      agent: agent, runtime: runtime, volumes: volumes, cluster: routing,
+      agent: agent, runtime: runtime, volumes: volumes, copies: copies, cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), now: { .now })
   }
 

@@ -12,6 +12,7 @@ package protocol DataCopying: Sendable {
   /// Runs a command in a task that mounts the data, with no time limit. `body` gets the file with its standard output,
   /// and is called only if it exits with 0.
   /// - Parameter service: the name of that task's service; nil for any.
+  /// - Throws: `notFound` when no such task runs.
   func withDump<Value: Sendable>(
     of data: CopiedData, command: [String], service: String?,
     _ body: @Sendable (_ file: String) async throws -> Value

@@ -6,6 +6,18 @@ import OCI
 
 extension ContainerdRuntime {
   package func probe(_ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role) async throws -> ProbeOutcome {
+    while true {
+      let frozen = try await containerStore.freezer.frozenTime(of: container.id)
+      let outcome = try await probeOnce(container, check, for: role)
+      if outcome.isSuccess { return outcome }
+      // A failure that overlaps a freeze says nothing about the container.
+      if try await containerStore.freezer.frozenTime(of: container.id) == frozen { return outcome }
+    }
+  }
+
+  private func probeOnce(
+    _ container: TaskContainer, _ check: HealthCheck, for role: Checkup.Role
+  ) async throws -> ProbeOutcome {
     if case .exec(let command) = check.probe { return try await probe(container, command, within: check.timeout) }
     guard let question = NetworkProbe.Question(check.probe) else {
       return ProbeOutcome(isSuccess: false, output: "this node does not know this check")

@@ -8,12 +8,13 @@ package struct WorkerOperations: NodeOperations {
   let runtime: ContainerdRuntime
   private let volumes: VolumeMounter
   private let paths: PathGuard
+  private let copies: DataCopier
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let now: @Sendable () -> Timestamp
 
   package init(
-    agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, cluster: ClusterRouting?,
+    agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier, cluster: ClusterRouting?,
     prober: PortProber? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
@@ -21,6 +22,7 @@ package struct WorkerOperations: NodeOperations {
     self.runtime = runtime
     self.volumes = volumes.mounter
     paths = volumes.paths
+    self.copies = copies
     self.cluster = cluster
     self.prober = prober
   }
@@ -109,9 +111,10 @@ package struct WorkerOperations: NodeOperations {
   package func exportVolume(
     _ data: String, exclusive: Bool, to write: ArchiveWriter
   ) async throws -> ExportConsistency {
-    if exclusive { try await agent.awaitRelease(of: data, exceptByStoppedTasks: true) }
-    try await volumes.directories.export(data, mayChange: !exclusive, to: write)
-    return exclusive ? .consistent : .live(reason: "its users were not stopped")
+    guard exclusive else { return try await copies.export(data, to: write) }
+    try await agent.awaitRelease(of: data, exceptByStoppedTasks: true)
+    try await volumes.directories.export(data, mayChange: false, to: write)
+    return .consistent
   }
 
   package func importVolume(_ request: VolumeImport, from archive: @escaping ArchiveSource) async throws -> [String] {

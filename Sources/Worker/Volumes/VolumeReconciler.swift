@@ -17,6 +17,7 @@ package struct VolumeReconciler: NodeReconciler {
 
   let mounter: VolumeMounter
   let paths: PathGuard
+  let copies: CopyStore
   private let checkBinds: CheckBinds
   private let logger: Logger
   /// The paths of tasks that already run. They are noted in the background.
@@ -36,6 +37,7 @@ package struct VolumeReconciler: NodeReconciler {
     let directories = VolumeDirectories(root: directory, notesRoot: notesDirectory)
     mounter = VolumeMounter(directories: directories, runDirectory: runDirectory, timeout: mountTimeout)
     paths = PathGuard(directories: directories, timeout: mountTimeout)
+    copies = CopyStore(directories: directories)
     self.checkBinds = checkBinds
     self.logger = logger
   }
@@ -51,7 +53,10 @@ package struct VolumeReconciler: NodeReconciler {
 
   package func run() async {
     let trash = mounter.directories.trash
-    let collector = TrashCollector(trash: trash, logger: logger) { DiskSpace(of: trash.root)?.isLow == true }
+    let collector = TrashCollector(trash: trash, logger: logger) {
+      // Copies go first, since they can be made again.
+      DiskSpace(of: trash.root)?.isLow == true && !copies.willFreeRoom
+    }
     await withDiscardingTaskGroup { group in
       group.addTask { await collector.run() }
       for await binding in pathsInUse.stream { group.addTask { await note(binding) } }

@@ -63,6 +63,7 @@ struct WorkerNode: Sendable {
     await manager.workerRestarted()
     let runtime = try runtime()
     let volumes = volumes()
+    let copies = DataCopier(volumes: volumes, containers: box.containers, now: { Self.now() }, logger: logger)
     try FileManager.default.createDirectory(atPath: dataDirectory, withIntermediateDirectories: true)
     var configuration = Agent.Configuration(node: ClusterNode(id: "n1", roles: [.worker], description: NodeDescription(hostname: "n1")))
     configuration.sweepInterval = sweepInterval
@@ -71,11 +72,12 @@ struct WorkerNode: Sendable {
     if sweepInterval != nil { configuration.engineLooks = nil }
     let agent = Agent(
       configuration: configuration, runtime: runtime,
-      reconcilers: try reconcilers(volumes: volumes, hasUpkeep: sweepInterval == nil), session: manager,
+      reconcilers: try reconcilers(volumes: volumes, copies: copies, hasUpkeep: sweepInterval == nil), session: manager,
       journal: try Journal(path: journalPath), clock: clock, now: { Self.now() }, logger: logger)
     let work = Task { try await agent.run() }
     let result: Result<R, any Error>
-    let operations = WorkerOperations(agent: agent, runtime: runtime, volumes: volumes, cluster: nil, now: { .epoch })
+    let operations = WorkerOperations(
+      agent: agent, runtime: runtime, volumes: volumes, copies: copies, cluster: nil, now: { .epoch })
     do { result = .success(try await body(operations)) } catch { result = .failure(error) }
     work.cancel()
     _ = await work.result
@@ -89,7 +91,7 @@ struct WorkerNode: Sendable {
   }
 
   func reconcilers(
-    volumes: VolumeReconciler? = nil, parallelCreations: Int = 8, hasUpkeep: Bool = true
+    volumes: VolumeReconciler? = nil, copies: DataCopier? = nil, parallelCreations: Int = 8, hasUpkeep: Bool = true
   ) throws -> ReconcilerList {
     var configuration = NetworkReconciler.Configuration(node: "n1", filesDirectory: "\(dataDirectory)/tasks")
     if !hasUpkeep {
@@ -101,7 +103,8 @@ struct WorkerNode: Sendable {
       routes: DockerRoutes(cluster: "c1", node: "n1", version: "test"), now: { Self.now() }, logger: logger)
     return ReconcilerList(
       secrets: SecretReconciler(directory: "\(box.directory)/secrets", logger: logger),
-      images: ImageReconciler(runtime: try runtime()), volumes: volumes ?? self.volumes(), catalog: catalog,
+      images: ImageReconciler(runtime: try runtime()), volumes: volumes ?? self.volumes(), copies: copies,
+      catalog: catalog,
       network: NetworkReconciler(configuration, network: try network(), cluster: nil, logger: logger),
       parallelCreations: parallelCreations)
   }

@@ -1,0 +1,70 @@
+import ClusterModel
+import Containerd
+import Logging
+import NIOConcurrencyHelpers
+import VolumeStorage
+
+extension DataCopier: NodeReconciler {
+  /// Removes the copies that are no longer wanted, and under disk pressure any that is idle.
+  package func run() async {
+    while (try? await clock.sleep(for: TrashPolicy.interval)) != nil {
+      await removeIdle { id in
+        kept.withLockedValue { $0.contains(id) } && DiskSpace(of: directories.trash.root)?.isLow != true
+      }
+    }
+  }
+
+  package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
+    await withDiscardingTaskGroup { group in
+      for adopted in running { group.addTask { await adopt(adopted.container) } }
+    }
+    hasAdopted.withLockedValue { $0 = true }
+    return []
+  }
+
+  /// A container that is created during a freeze of its data is not started until that is over.
+  package func prepare(_ request: ContainerRequest, create: CreateContainer) async throws -> CreatedContainer {
+    let created = try await create(request.inputs)
+    guard let user = await user(request.container.task, volumes: request.inputs.volumes) else { return created }
+    while !users.withLockedValue({ $0.add(user, as: request.container.id) }) {
+      try await clock.sleep(for: Self.pollInterval)
+    }
+    return created
+  }
+
+  package func release(_ containerID: String) { users.withLockedValue { $0.remove(containerID) } }
+
+  package func leave() async { await removeIdle { _ in false } }
+
+  private func adopt(_ container: TaskContainer) async {
+    let task = container.task
+    let volumes = task.volumes + task.allVolumes(imageVolumes: task.status.anonymousVolumes)
+    guard let user = await user(task, volumes: volumes) else { return }
+    containers.freezer.thaw(container.id)
+    users.withLockedValue { _ = $0.add(user, as: container.id) }
+    await containers.endDump(in: container.id)
+  }
+
+  /// Nil for a task that mounts no data.
+  private func user(_ task: ClusterTask, volumes: [VolumeBinding]) async -> DataUsers.User? {
+    var user = DataUsers.User(service: task.serviceName, isRun: task.run != nil)
+    func add(_ path: String, isReadOnly: Bool) async {
+      let real = await store.realPath(path.normalisedPath)
+      if isReadOnly { user.read.append(real) } else { user.written.append(real) }
+    }
+    for binding in Set(volumes) {
+      guard let path = binding.hostPath ?? store.dataPath(of: binding.dataID) else { continue }
+      await add(path, isReadOnly: task.spec.container.mount(at: binding.target)?.readOnly == true)
+    }
+    for mount in task.spec.container.mounts where mount.kind == .bind {
+      await add(mount.source, isReadOnly: mount.readOnly)
+    }
+    return user.written.isEmpty && user.read.isEmpty ? nil : user
+  }
+
+  private func removeIdle(keeping isKept: (String) -> Bool) async {
+    do { try await store.removeIdle(keeping: isKept) } catch {
+      logger.warning("copy.remove-failed", metadata: ["error": "\(error)"])
+    }
+  }
+}

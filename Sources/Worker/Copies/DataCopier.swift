@@ -1,0 +1,142 @@
+package import ClusterModel
+package import Containerd
+package import Logging
+import NIOConcurrencyHelpers
+import VolumeStorage
+
+/// Copies the node's data while its services run. As a reconciler it learns which containers write to what.
+package struct DataCopier: DataCopying {
+  static let pollInterval = Duration.milliseconds(50)
+  private static let exportFreeze = Duration.seconds(5)
+  private static let adoptionLimit = Duration.seconds(60)
+
+  let store: CopyStore
+  let directories: VolumeDirectories
+  let containers: Containers
+  let clock: any Clock<Duration>
+  let logger: Logger
+  let users = NIOLockedValueBox(DataUsers())
+  /// Until then `users` lacks the containers of the last daemon.
+  let hasAdopted = NIOLockedValueBox(false)
+  let kept = NIOLockedValueBox<Set<String>>([])
+  private let dumps = Gate(limit: 1)
+  private let now: @Sendable () -> Timestamp
+
+  package init(
+    volumes: VolumeReconciler, containers: Containers, clock: any Clock<Duration> = .continuous,
+    now: @escaping @Sendable () -> Timestamp, logger: Logger
+  ) {
+    store = volumes.copies
+    directories = volumes.mounter.directories
+    self.containers = containers
+    self.clock = clock
+    self.now = now
+    self.logger = logger
+  }
+
+  package func withCopy<Value: Sendable>(
+    of group: [CopiedData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Value
+  ) async throws -> Value {
+    try await waitForAdoption()
+    var originals: [String: OriginalData] = [:]
+    for data in group { originals[data.dataID] = try await locate(data) }
+    let moment = NIOLockedValueBox(DataCopy(paths: [:], frozenFor: .zero, takenAt: now()))
+    let freeze: CopyStore.Freeze = { [originals] work in
+      let start = now()
+      let took = try await whileFrozen(Array(originals.values), limit: maxFreeze, work)
+      moment.withLockedValue { $0 = DataCopy(paths: [:], frozenFor: took, takenAt: start) }
+    }
+    var isCopied = false
+    do {
+      return try await store.withCopy(of: originals, freeze: freeze) { paths in
+        isCopied = true
+        var copy = moment.withLockedValue { $0 }
+        copy.paths = paths
+        return try await body(copy)
+      }
+    } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
+  }
+
+  package func withDump<Value: Sendable>(
+    of data: CopiedData, command: [String], service: String?, _ body: @Sendable (String) async throws -> Value
+  ) async throws -> Value {
+    try await waitForAdoption()
+    let path = await store.realPath(data.hostPath ?? store.dataPath(of: data.dataID) ?? "")
+    let source: ArchiveSource = { write in
+      try await dumps.enter()
+      defer { dumps.leave() }
+      let candidates = users.withLockedValue { $0.dumpCandidates(for: path, service: service) }
+      try await DumpCommand(arguments: command, name: data.name).run(inOneOf: candidates, containers, to: write)
+    }
+    return try await store.withDump(of: data.dataID, name: data.name, from: source, body)
+  }
+
+  package func withLiveData<Value: Sendable>(
+    of data: CopiedData, _ body: @Sendable (String) async throws -> Value
+  ) async throws -> Value {
+    try await body(try await locate(data).path)
+  }
+
+  package func keepCopies(of dataIDs: Set<String>) { kept.withLockedValue { $0 = dataIDs } }
+
+  /// Archives a copy if the volume has writers and a copy can be made, and otherwise the volume itself.
+  func export(_ id: String, to write: ArchiveWriter) async throws -> ExportConsistency {
+    let original = try await locate(CopiedData(dataID: id, name: "the volume"))
+    let watch = users.withLockedValue { $0.beginWatch(of: [original.path], blockingWriters: false) }
+    defer { users.withLockedValue { $0.endWatch(watch) } }
+    var obstacle: String?
+    if !hasAdopted.withLockedValue({ $0 }) {
+      obstacle = "its node has not reached containerd yet"
+    } else if !users.withLockedValue({ $0.writers(of: [original.path]).isEmpty }) {
+      let freeze: CopyStore.Freeze = { _ = try await whileFrozen([original], limit: Self.exportFreeze, $0) }
+      guard let failure = try await store.export(original, freeze: freeze, to: write) else { return .consistent }
+      obstacle = failure.message
+    }
+    try await directories.export(id, mayChange: true, to: write)
+    if let obstacle { return .live(reason: obstacle) }
+    return users.withLockedValue { $0.sawWriter(during: watch) } ? .live(reason: "a task started") : .consistent
+  }
+
+  private func locate(_ data: CopiedData) async throws -> OriginalData {
+    try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
+  }
+
+  private func whileFrozen(
+    _ originals: [OriginalData], limit: Duration, _ work: @escaping @Sendable () async throws -> Void
+  ) async throws -> Duration {
+    let paths = originals.map(\.path)
+    let names = originals.map(\.name).sorted().joined(separator: ", ")
+    let watch = users.withLockedValue { $0.beginWatch(of: paths, blockingWriters: true) }
+    defer { users.withLockedValue { $0.endWatch(watch) } }
+    let writers = users.withLockedValue { $0.writers(of: paths) }
+    do {
+      let took = try await containers.whileFrozen(writers, limit: limit, work)
+      logger.info("copy.frozen", metadata: ["data": "\(names)", "containers": "\(writers.count)", "for": "\(took)"])
+      return writers.isEmpty ? .zero : took
+    } catch is DeadlineExceeded {
+      throw WarrenError(
+        .deadlineExceeded, "a consistent copy of \(names) needs a freeze of more than \(DurationText.format(limit))")
+    }
+  }
+
+  private func waitForAdoption() async throws {
+    var waited = Duration.zero
+    while !hasAdopted.withLockedValue({ $0 }) {
+      guard waited < Self.adoptionLimit else {
+        throw WarrenError(.unavailable, "the node has not reached containerd since it started; see: warren doctor")
+      }
+      try await clock.sleep(for: Self.pollInterval)
+      waited += Self.pollInterval
+    }
+  }
+
+  private static func addingRemedies(to error: WarrenError) -> WarrenError {
+    guard error.code == .deadlineExceeded || error.code == .resourceExhausted else { return error }
+    let first = error.code == .deadlineExceeded ? "raise --max-freeze" : "free some space"
+    return WarrenError(
+      error.code,
+      "\(error.message); \(first), use a file system with reflinks (XFS, btrfs), "
+        + "set 'x-warren: {backup: {live: true}}' for files that need no consistency, "
+        + "or save a dump with 'x-warren: {backup: {command: ...}}'")
+  }
+}
