@@ -23,7 +23,7 @@ entrypoint() { install -m 755 /dev/stdin "$root/usr/local/bin/entrypoint"; }
 
 case $kind in
   postgres)
-    extract postgresql-15
+    extract postgresql-15,sqlite3
     install -d -o 999 -g 999 -m 1777 "$root/var/lib/postgresql/data" "$root/run/postgresql"
     ln -sfn /run "$root/var/run"
     entrypoint <<'END'

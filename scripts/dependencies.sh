@@ -46,6 +46,7 @@ for purpose in "$@"; do
       need dnsmasq dnsmasq-base
       need tcpdump tcpdump
       need musl-gcc musl-tools
+      need mkfs.xfs xfsprogs
       # The upgrade test runs 0.1.0, which needs them.
       [ -x /opt/cni/bin/bridge ] || [ -x /usr/lib/cni/bridge ] || missing+=(containernetworking-plugins)
       need python3 python3
