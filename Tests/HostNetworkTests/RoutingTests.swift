@@ -112,7 +112,7 @@ import Testing
   @Test func aProbeSurvivesItsEncodingAndNoInputCrashesIt() {
     let probe = MeshProbe(
       isInterested: true, trial: 0, yourEndpoint: HostPort("[2001:db8::1]:5"), serving: [Self.address(0), Self.address(1, 254)],
-      inUse: [Self.address(2)])
+      inUse: [Self.address(2)], tasks: PeerTasks([Self.address(0): "a"], draining: [Self.address(1)]))
     let packet = ProbePacket(sequence: 513, probe: probe, size: 200)
     #expect(ProbePacket(packet.bytes[...]) == packet)
     for bytes in Fuzzer(corpus: [packet.bytes]) { #expect(ProbePacket(bytes[...]).map { $0.size == bytes.count + 20 } ?? true) }
@@ -176,5 +176,65 @@ import Testing
     let departed = rules.apply(router.takeUpdate()!)
     #expect(departed.contains { $0.virtualIP == Self.fixed && $0.backend == Self.address(1) })
     #expect(rules.takeScript().text.contains("net0_destinations { 172.28.0.2 : 10.72.3.2 }"))
+  }
+
+  @Test mutating func aLastBackendStaysOnlyWhileItDrains() {
+    router.apply(Changes(updated: [Self.task(on: 1)]))
+    router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks(draining: [Self.address(1)]))])
+    #expect(backends() == [Self.address(1)])
+    router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
+    #expect(backends() == [])
+    router.observe(["n1": PeerHealth(serving: [])])
+    #expect(backends() == [Self.address(1)], "0.2.0 does not say what drains")
+  }
+
+  @Test mutating func newsFromTheManagersCoversALostProbe() {
+    router.observe(["n1": PeerHealth(serving: [], tasks: PeerTasks())])
+    #expect(targets(after: Self.task(on: 1)) == [Self.address(1)])
+    router.observe(["n1": PeerHealth(serving: [Self.address(1, 9)], tasks: PeerTasks())])
+    #expect(backends() == [])
+  }
+
+  @Test mutating func anAddressThatAnotherTaskHasTakenLeavesItsService() throws {
+    router.apply(Changes(updated: [Self.task(on: 1)]))
+    for (owner, expected) in [("t1.2", [Self.address(1)]), ("other", [])] {
+      let sent = MeshProbe(serving: [Self.address(1)], tasks: PeerTasks([Self.address(1): TaskID(owner)]))
+      let probe = try #require(ProbePacket(ProbePacket(sequence: 1, probe: sent, size: 200).bytes[...])).probe
+      router.observe(["n1": PeerHealth(serving: probe.serving, tasks: probe.tasks)])
+      let route = router.takeUpdate()?.routes["s0"]
+      #expect(route?.targets.map(\.address) == expected)
+      #expect(route?.endpoints.map(\.address) == expected, "names and memberships follow from these")
+    }
+  }
+
+  @Test mutating func aPeerIsLostAfterFourSilentTicksInARow() {
+    router.apply(Changes(updated: [Self.task(on: 1)]))
+    var loss = PeerLoss()
+    let resets = [true, true, true, false, true, true, true, true, true, true].map { isSilent in
+      _ = loss.tick()
+      return loss.update(["n1": PeerHealth(isSilent: isSilent)], in: router).count
+    }
+    #expect(resets == [0, 0, 0, 0, 0, 0, 0, 0, 1, 0])
+    router.observe(["n1": PeerHealth(isSilent: true)])
+    router.setLost(loss.lost)
+    let route = router.takeUpdate()?.routes["s0"]
+    #expect(route?.backends == [] && route?.absent == ["t1.2"])
+  }
+
+  @Test mutating func aSilentPeerIsLostAtOnceWhenItsTasksAreGivenUp() {
+    router.apply(Changes(updated: [Self.task(on: 1), Self.task(on: 2)]))
+    var loss = PeerLoss()
+    #expect(loss.update(["n1": PeerHealth(isSilent: true)], in: router) == [])
+    router.apply(Changes(removed: ["task/t1.2", "task/t2.2"]))
+    #expect(loss.update([:], in: router) == [Self.range.blocks[1]])
+    router.apply(Changes(removed: ["peer/n2"]))
+    #expect(loss.update([:], in: router) == [Self.range.blocks[2]])
+  }
+
+  @Test mutating func onlyHandedOutAddressesAreRouted() {
+    #expect(router.nodeRoutes?.subnets == Set(Self.range.blocks.prefix(3)))
+    #expect(router.nodeRoutes?.virtualIPs.map(\.description) == ["10.79.0.1/32"])
+    router.apply(Changes(updated: (1...NodeRoutes.maximumVirtualIPs).map(Self.service)))
+    #expect(router.nodeRoutes?.virtualIPs == [Self.range.virtualIPs])
   }
 }
