@@ -119,6 +119,7 @@ let package = Package(
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
+    library("Restic", ["ClusterModel", .crypto, .subprocess, .systemPackage], small),
     library("Sockets", ["CLinux", "ClusterModel"]),
     library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
@@ -186,7 +187,7 @@ let package = Package(
       "Manager",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
-        "Orchestration", "Raft", "RaftStorage", "RaftTransport", "WarrenAPI", "WarrenProto",
+        "Orchestration", "Raft", "RaftStorage", "RaftTransport", "Restic", "WarrenAPI", "WarrenProto",
         .crypto, .grpc, .lifecycle, .logging, .metrics, .nioConcurrency, .nioSSL, .protobuf, .x509,
       ]),
     library(
@@ -200,7 +201,7 @@ let package = Package(
       "Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
-        "FileCopy", "Listeners", "VolumeStorage", "WarrenAPI", "WarrenProto",
+        "FileCopy", "Listeners", "Orchestration", "Restic", "VolumeStorage", "WarrenAPI", "WarrenProto",
         .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
       ]),
 
@@ -210,7 +211,7 @@ let package = Package(
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
         "HostNetwork", "Listeners", "Manager", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
-        "ProgramSupport", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
+        "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
         .asyncHTTPClient, .nioHTTP1, .nioSSL,
       ],

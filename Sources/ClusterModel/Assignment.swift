@@ -8,6 +8,7 @@ package struct Assignment: Sendable, Equatable {
   package var secrets = Changes<NodeSecret>()
   package var network = Changes<NetworkRecord>()
   package var catalog = Changes<CatalogRecord>()
+  package var backups = Changes<BackupPlan>()
   package var tasks = Changes<ClusterTask>()
 
   package init() {}

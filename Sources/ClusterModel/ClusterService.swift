@@ -66,6 +66,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterStart: [String] = []
   /// Makes it a job, which has a task only while it runs.
   package var schedule: JobSchedule?
+  /// For the data that it writes, by mount target or `BackupPolicy.everyTarget`. A change restarts no task.
+  package var backups: [String: BackupPolicy] = [:]
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {

@@ -73,7 +73,9 @@ extension TaskSpec {
 
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
-    schedule != nil ? .commands : max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
+    if !backups.isEmpty { return .safeguards }
+    if schedule != nil { return .commands }
+    return max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)
   }
 }
 

@@ -17,6 +17,7 @@ extension ServiceSpec {
     try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
     try validateFixedAddresses()
     try validateSchedule()
+    for policy in backups.values { try policy.validate() }
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {

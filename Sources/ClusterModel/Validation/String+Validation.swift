@@ -24,7 +24,7 @@ extension String {
   package var normalisedPath: String { "/" + split(separator: "/").filter { $0 != "." }.joined(separator: "/") }
 
   /// Why this is no name of a service or a container's host; nil when it is one. Compose allows dots and underscores.
-  var whyNotServiceName: String? {
+  package var whyNotServiceName: String? {
     if isEmpty { return "it is empty" }
     if let bad = unicodeScalars.first(where: { !($0.isASCIIAlphanumeric || "._-".unicodeScalars.contains($0)) }) {
       return "it contains \(String(bad).quoted)"

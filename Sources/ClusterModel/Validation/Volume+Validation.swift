@@ -19,6 +19,7 @@ extension ClusterVolume {
       throw .invalid("volume driver \(driver.quoted) is not supported", "Warren has no volume plugins", "use local, which can mount NFS and CIFS")
     }
     try options.validate(of: name)
+    try backup?.validate()
     if options.isShared, nodeID != nil { throw .invalid("volume \(name) cannot have a node", "every node mounts it", "leave --node out") }
   }
 }

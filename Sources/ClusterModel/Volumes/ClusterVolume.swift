@@ -96,6 +96,10 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// The user's own directory or file on that node, which Warren never deletes. Empty for a volume.
   package var path = ""
   package var origin: Origin?
+  /// Set for the volume itself. It overrides `inheritedBackup`.
+  package var backup: BackupPolicy?
+  /// From the service that last wrote to it, so that it holds while a stack is down.
+  package var inheritedBackup: BackupPolicy?
   /// What becomes of it once no task uses it; nil keeps it.
   package var disposal: Disposal?
   package var unknown = UnknownFields()

@@ -1,5 +1,8 @@
 /// What a manager asks of a node about the volume directories on its disk. They are named by `ClusterVolume.dataID`.
 package protocol VolumeOperations: Sendable {
+  /// Nil for a node that makes no backups.
+  var backups: (any BackupOperations)? { get }
+
   /// - Parameter data: only this one; nil for all.
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy]
   /// Writes a tar archive.

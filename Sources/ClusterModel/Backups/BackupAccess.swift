@@ -1,0 +1,60 @@
+/// A repository with the credentials that open it, in clear.
+package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
+  package var repository: String
+  package var password: String
+  package var environment: [String: String] = [:]
+  /// A private key for SFTP; empty for the node's own.
+  package var sshKey = ""
+  /// In the format of `known_hosts`; empty for the node's own.
+  package var knownHosts = ""
+
+  private static let s3Keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]
+  /// Others, such as `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD`, would run a program as root on every node.
+  private static let allowedVariables =
+    s3Keys + [
+      "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION", "AWS_REGION", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY",
+      "RESTIC_COMPRESSION", "RESTIC_PACK_SIZE", "GOMAXPROCS", "GOGC",
+    ]
+
+  package init(repository: String, password: String) {
+    self.repository = repository
+    self.password = password
+  }
+
+  /// Keeps the credentials out of logs.
+  package var description: String { repository }
+
+  /// - Throws: `invalidArgument`, which repeats no credential.
+  package func validate() throws(WarrenError) {
+    let location = try RepositoryLocation(repository)
+    if password.isEmpty || password.hasNUL || password.utf8.count > 4096 {
+      throw .invalid(
+        "the password is not valid", "it is empty, has a NUL byte or is longer than 4096 bytes",
+        "make one with 'openssl rand -base64 32'")
+    }
+    if let name = environment.keys.sorted().first(where: { !Self.allowedVariables.contains($0) }) {
+      // A stray line of the file may be a key.
+      let shown = name.wholeMatch(of: /[A-Za-z]+(_[A-Za-z0-9]+)+|[A-Z]{1,10}/) == nil ? "a variable" : name.quoted
+      throw .invalid(
+        "\(shown) is not allowed in the env file", "restic runs as root on every node",
+        "use only \(Self.allowedVariables.joined(separator: ", "))")
+    }
+    if environment.values.contains(where: { $0.hasNUL || $0.utf8.count > 8192 }) {
+      throw .invalid("the env file is not valid", "a value has a NUL byte or more than 8192 bytes", "correct it")
+    }
+    // Without keys, restic would ask the cloud's metadata service for the machine's own.
+    if location == .s3, let missing = Self.s3Keys.first(where: { environment[$0, default: ""].isEmpty }) {
+      throw .invalid("\(repository) needs keys", "\(missing) is not set", "set it in the file of --env-file")
+    }
+    if sshKey.isEmpty, knownHosts.isEmpty { return }
+    guard case .sftp = location else {
+      throw .invalid("--ssh-key and --known-hosts do not apply", "\(repository) is not SFTP", "leave them out")
+    }
+    if sshKey.utf8.count + knownHosts.utf8.count > 64 << 10 {
+      throw .invalid("the SSH key and known hosts are too large", "the limit is 64 KiB", "list only this server")
+    }
+    if !sshKey.isEmpty, !sshKey.contains("PRIVATE KEY-----") {
+      throw .invalid("the SSH key is not valid", "it is not a private key", "give the file without .pub")
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/// What a manager asks of a node about backups. Needs `FeatureLevel.safeguards`.
+package protocol BackupOperations: Sendable {
+  /// Throws unless the node can open the repository of volumes and write to it.
+  func probeRepository(_ access: BackupAccess) async throws
+  /// Backs up the plan's items now. The node goes on if the stream is dropped.
+  func runBackup(_ plan: BackupPlan) async throws -> AsyncThrowingStream<BackupProgress, any Error>
+  func backupRecords() async throws -> [BackupRecord]
+}
+
+extension VolumeOperations {
+  package var backups: (any BackupOperations)? { nil }
+}
+
+package struct BackupProgress: Hashable, Sendable {
+  /// Of the volume.
+  package var name: String
+  /// For people: `copying`.
+  package var step: String
+  package var doneBytes: Int64 = 0
+  package var totalBytes: Int64 = 0
+  /// Set on the last one of each volume.
+  package var result: BackupRecord?
+
+  package init(_ name: String, step: String) {
+    self.name = name
+    self.step = step
+  }
+
+  package init(_ name: String, result: BackupRecord) {
+    self.init(name, step: result.error.isEmpty ? "saved" : "failed")
+    self.result = result
+  }
+}

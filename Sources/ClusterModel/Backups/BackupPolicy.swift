@@ -1,0 +1,38 @@
+/// How a volume or a path is backed up.
+package struct BackupPolicy: Hashable, Sendable {
+  package enum Method: UInt8, Sendable, CaseIterable {
+    case off = 1
+    /// From a point-in-time copy.
+    case copy
+    /// From the files as they are, without a freeze.
+    case live
+    /// The output of a command, in place of the files.
+    case command
+  }
+
+  package static let everyTarget = "*"
+
+  package var method: Method
+  package var command: [String]
+
+  package init(_ method: Method, command: [String] = []) {
+    self.method = method
+    self.command = command
+  }
+
+  package init(shellCommand: String) {
+    self.init(.command, command: shellCommand.allSatisfy(\.isWhitespace) ? [] : ["/bin/sh", "-c", shellCommand])
+  }
+
+  package func validate() throws(WarrenError) {
+    let what = "the backup command is not valid"
+    guard method == .command else {
+      if command.isEmpty { return }
+      throw .invalid(what, "the method \(method) runs no command", "leave it out")
+    }
+    if command.first?.isEmpty != false { throw .invalid(what, "it is empty", "give one that prints a dump") }
+    if command.contains(where: \.hasNUL) || command.joined(separator: " ").utf8.count > 4096 {
+      throw .invalid(what, "it has a NUL byte or more than 4096 bytes", "put it in a script")
+    }
+  }
+}

@@ -1,0 +1,44 @@
+/// One snapshot in a repository: of a volume, or of the cluster's state.
+package struct BackupSnapshot: Hashable, Sendable, Identifiable {
+  package enum Kind: String, Sendable {
+    case copy, live, dump, state
+  }
+
+  /// restic's.
+  package var id = ""
+  /// The moment that the data is of, by its node's clock.
+  package var time: Timestamp
+  /// `ClusterVolume.backupName`, or `cluster`.
+  package var name: String
+  /// The name of its only top-level entry: a directory or a file.
+  package var top = ""
+  package var kind: Kind
+  package var cluster: ClusterID
+  /// Tells a restored cluster from the original, which has the same id and may still run.
+  package var generation = ""
+  /// Enough of the volume's record to create it again: id, name, node, path, origin, owner, labels and users.
+  package var volume: ClusterVolume?
+  package var stack = ""
+  /// The same for the volumes that were copied together.
+  package var moment = ""
+  /// How many those were.
+  package var members = 1
+  package var isEmpty = false
+  /// Some files could not be read.
+  package var isIncomplete = false
+
+  package init(name: String, kind: Kind, cluster: ClusterID, time: Timestamp) {
+    self.name = name
+    self.kind = kind
+    self.cluster = cluster
+    self.time = time
+  }
+
+  package var volumeID: VolumeID? { volume?.id }
+  package var node: NodeID? { volume?.nodeID }
+}
+
+extension ClusterVolume {
+  /// Its name, made unique in the cluster: an absolute path is written `NODE:PATH`.
+  package var backupName: String { name == path ? "\(nodeID?.rawValue ?? ""):\(path)" : name }
+}

@@ -1,0 +1,103 @@
+package import ClusterModel
+import Foundation
+import Synchronization
+
+extension Restic {
+  package typealias Progress = @Sendable (_ doneBytes: Int64, _ totalBytes: Int64) -> Void
+
+  /// A snapshot that the repository lists.
+  package struct Saved: Sendable {
+    package var id: String
+    package var sizeBytes: Int64
+  }
+
+  /// The files that could be read were saved, in a snapshot that restores pass over.
+  package struct Incomplete: Error {
+    package var message: String
+  }
+
+  /// A line of `backup --json`.
+  private struct Line: Decodable, Equatable {
+    var bytesDone: Int64?
+    var filesDone: Int64?
+    var totalBytes: Int64?
+    var totalBytesProcessed: Int64?
+    var snapshotId: String?
+  }
+
+  private struct Reading {
+    var lines = LineSplitter()
+    var status: Line?
+    var summary: Line?
+  }
+
+  /// A first backup may take days, so the limit is on the time without progress.
+  private static let stallTimeout = Duration.seconds(20 * 60)
+
+  /// Saves a directory or a file.
+  /// - Throws: also `Incomplete`.
+  package func backUp(
+    _ path: String, as snapshot: BackupSnapshot, progress: @escaping Progress = { _, _ in }
+  ) async throws -> Saved {
+    let url = URL(filePath: path)
+    let arguments = backupArguments(url.lastPathComponent, as: snapshot)
+    let reading = Collected(Reading())
+    let exit = try await withCancellation(when: { try await stall(of: reading) }) {
+      try await runUnlocked(arguments, in: url.deletingLastPathComponent().path, timeout: Self.longTimeout * 15) {
+        if let status = Self.read($0, into: reading) { progress(status.bytesDone ?? 0, status.totalBytes ?? 0) }
+      }
+    }
+    guard exit.status == 0 || exit.status == 3 else {
+      throw exit.messages.error(status: exit.status, repository: repository)
+    }
+    let summary = reading.value.withLock { $0.summary }
+    guard let short = summary?.snapshotId, let id = try await snapshots([short]).first?.id else {
+      throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
+    }
+    let unread = exit.messages.unreadFiles
+    // Live files may be deleted while they are read.
+    if exit.status == 0 || snapshot.kind == .live && unread.isEmpty && exit.messages.hasVanishedFiles {
+      return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0)
+    }
+    var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
+    do { try await run(["tag", "--add", BackupSnapshot.incompleteTag, id], timeout: Self.shortTimeout) } catch {
+      message += "; snapshot \(id.prefix(8)) could not be marked as incomplete, so remove it with 'restic forget'"
+    }
+    throw Incomplete(message: message)
+  }
+
+  /// Saves bytes as a file. With `--stdin`, restic would save a part of them if the daemon died.
+  package func backUp(_ bytes: [UInt8], named name: String, as snapshot: BackupSnapshot) async throws -> Saved {
+    let files = PrivateDirectory()
+    defer { files.remove() }
+    return try await backUp(try files.write(bytes, as: name), as: snapshot)
+  }
+
+  /// - Parameter name: in the working directory. A backup of `.` would lose the owner and attributes of the top.
+  func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
+    let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=.warren-restore-*"]
+    return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
+  }
+
+  /// - Returns: the latest status.
+  private static func read(_ piece: [UInt8], into reading: Collected<Reading>) -> Line? {
+    let decoder = JSONDecoder()
+    decoder.keyDecodingStrategy = .convertFromSnakeCase
+    return reading.value.withLock { reading in
+      for text in reading.lines.add(piece) {
+        guard let line = try? decoder.decode(Line.self, from: Data(text.drop { $0 != "{" }.utf8)) else { continue }
+        if line.snapshotId == nil { reading.status = line } else { reading.summary = line }
+      }
+      return reading.status
+    }
+  }
+
+  private func stall(of reading: Collected<Reading>) async throws -> any Error {
+    var before: Line?
+    repeat {
+      before = reading.value.withLock { $0.status }
+      try await clock.sleep(for: Self.stallTimeout)
+    } while before != reading.value.withLock({ $0.status })
+    return ResticMessages().timeout(after: Self.stallTimeout, repository: repository)
+  }
+}

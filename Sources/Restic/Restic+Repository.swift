@@ -1,0 +1,77 @@
+package import ClusterModel
+import Crypto
+import Foundation
+
+extension Restic {
+  /// Opens the repository and takes a lock, which shows that it can be written to.
+  package func probe() async throws { try await run(["cat", "config"], timeout: Self.shortTimeout) }
+
+  /// Those that Warren made, oldest first.
+  /// - Parameter ids: only these; empty for all.
+  package func snapshots(_ ids: [String] = []) async throws -> [BackupSnapshot] {
+    let json = try await output(of: ["snapshots", "--json", "--no-lock"] + ids, timeout: .seconds(300))
+    let listed: [BackupSnapshot.Listed]? = try decode(json)
+    return (listed ?? []).compactMap(BackupSnapshot.init).sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+  }
+
+  /// Removes snapshots, and the data that no other needs. No backup can run meanwhile.
+  package func prune(forgetting ids: [String]) async throws {
+    for start in stride(from: 0, to: ids.count, by: 1000) { try await run(["forget"] + ids[start...].prefix(1000)) }
+    try await run(["prune"])
+  }
+
+  package func check(readingData: Bool) async throws { try await run(["check"] + (readingData ? ["--read-data"] : [])) }
+
+  /// Opens or creates both repositories of a destination, and gives that of the volumes a key for the nodes.
+  /// It is safe to repeat after an interruption.
+  /// - Parameter creating: false makes a missing repository an error.
+  /// - Returns: the nodes' password.
+  package static func prepare(_ owner: BackupAccess, creating: Bool) async throws -> String {
+    let cluster = Restic(owner, .cluster)
+    let volumes = Restic(owner, .volumes)
+    // The volumes come first: a wrong password must not create the other repository beside them.
+    let isNew = try await volumes.open(creating: creating)
+    _ = try await cluster.open(creating: creating)
+    var node = owner
+    node.password = try await cluster.derivedPassword()
+    if !isNew {
+      do {
+        try await Restic(node, .volumes).probe()
+        return node.password
+      } catch let error as WarrenError where error.code == .permissionDenied {}
+    }
+    let files = PrivateDirectory()
+    defer { files.remove() }
+    let file = try files.write(Array(node.password.utf8), as: "password")
+    try await volumes.run(["key", "add", "--user", "warren-nodes", "--new-password-file", file], timeout: shortTimeout)
+    return node.password
+  }
+
+  /// - Returns: whether it was created.
+  private func open(creating: Bool) async throws -> Bool {
+    do {
+      try await probe()
+      return false
+    } catch let error as WarrenError where error.code == .notFound && creating {
+      try await run(["init"], timeout: .seconds(180))
+      return true
+    }
+  }
+
+  /// From the master key, so it reveals nothing about the owner's password. It is the same every time, because restic
+  /// tries at most 20 keys.
+  private func derivedPassword() async throws -> String {
+    struct MasterKey: Decodable { var encrypt: Data }
+    let json = try await output(of: ["cat", "masterkey", "--json", "--no-lock"], timeout: Self.shortTimeout)
+    let key: MasterKey = try decode(json)
+    let code = HMAC<SHA256>.authenticationCode(for: Data("warren nodes".utf8), using: SymmetricKey(data: key.encrypt))
+    return Data(code).base64EncodedString()
+  }
+
+  private func decode<Value: Decodable>(_ json: [UInt8]) throws -> Value {
+    do { return try JSONDecoder().decode(Value.self, from: Data(json)) } catch {
+      throw WarrenError(
+        .failedPrecondition, "cannot read restic's answer about \(repository); use restic 0.14 or later")
+    }
+  }
+}

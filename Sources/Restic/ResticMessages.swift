@@ -1,0 +1,95 @@
+import ClusterModel
+import Foundation
+
+/// What restic printed to its standard error, and what that means. The text decides: 0.14 exits with 1 for everything.
+struct ResticMessages {
+  private static let mostLines = 40
+  private var lines: [String] = []
+  /// The first of the files that a backup could not read, besides those that were deleted meanwhile.
+  private(set) var unreadFiles: [String] = []
+  private(set) var hasVanishedFiles = false
+
+  mutating func add(_ line: String) {
+    let object = (try? JSONSerialization.jsonObject(with: Data(line.utf8))) as? [String: Any]
+    if let item = object?["item"] as? String, let phase = object?["during"] as? String, phase != "restore" {
+      if phase != "scan" { addUnread(item, error: object?["error"] as? [String: Any] ?? [:]) }
+      return
+    }
+    for text in (object?["message"] as? String ?? line).split(whereSeparator: \.isNewline) {
+      // Go's stack traces.
+      if text.hasPrefix("\t") || !text.contains(" ") { continue }
+      if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
+      lines.append(String(text).clipped(toBytes: 400))
+    }
+  }
+
+  private mutating func addUnread(_ item: String, error: [String: Any]) {
+    // 0.14 has no message, and leaves out the number for most errors.
+    let isGone =
+      (error["message"] as? String)?.hasSuffix("no such file or directory")
+      ?? (error["Err"] as? Int).map { $0 == Int(ENOENT) }
+      ?? (item.hasPrefix("/") && Glibc.access(item, F_OK) != 0 && errno == ENOENT)
+    if isGone {
+      hasVanishedFiles = true
+    } else if unreadFiles.count < 3 {
+      unreadFiles.append(item.clipped(toBytes: 300))
+    }
+  }
+
+  var isLocked: Bool { line(with: "repository is already locked") != nil }
+
+  func error(status: Int32?, repository: String) -> WarrenError {
+    if let known = knownError(repository) { return known }
+    guard let status else {
+      return WarrenError(.failedPrecondition, "restic was killed while it used \(repository); check the node's memory")
+    }
+    let shown = lines.count > 3 ? lines.prefix(2) + lines.suffix(1) : lines[...]
+    return WarrenError(
+      .failedPrecondition, "restic failed on \(repository) with status \(status): \(shown.joined(separator: "; "))")
+  }
+
+  func timeout(after limit: Duration, repository: String) -> WarrenError {
+    knownError(repository)
+      ?? WarrenError(
+        .deadlineExceeded,
+        "cannot reach \(repository): no answer within \(limit.components.seconds)s; check the server and the network")
+  }
+
+  /// No code is `unavailable` or `unauthenticated`, which clients take to be about the manager.
+  private func knownError(_ repository: String) -> WarrenError? {
+    func failure(_ message: String) -> WarrenError { WarrenError(.failedPrecondition, message) }
+    if line(with: "wrong password") != nil {
+      return WarrenError(.permissionDenied, "wrong password for \(repository); use the one that it was created with")
+    }
+    if let line = line(with: "repository is already locked") {
+      return WarrenError(
+        .conflict,
+        "\(repository) is locked (\(line)); a stale lock is removed after 30 minutes; "
+          + "if no restic runs there, use 'restic unlock --remove-all'")
+    }
+    if let line = line(with: "no space left", "quota exceeded", "insufficient storage", "minimum free") {
+      return WarrenError(.resourceExhausted, "a disk is full while using \(repository) (\(line)); free some space")
+    }
+    if line(with: "host key verification failed") != nil {
+      return failure(
+        "the host key of \(repository) is unknown or has changed; verify it and give it with --known-hosts")
+    }
+    if line(with: "\"ssh\": executable file not found") != nil {
+      return failure("ssh is not installed; install it with 'apt-get install openssh-client'")
+    }
+    if let line = line(with: "permission denied", "access denied", "signature", "access key", "forbidden") {
+      return failure("access to \(repository) was denied (\(line)); check the keys and their permissions")
+    }
+    if let line = line(with: "dial tcp", "connect to host", "resolve hostname", "connection lost", "connection reset") {
+      return failure("cannot reach \(repository) (\(line)); check the server and the network")
+    }
+    if line(with: "unable to open config file") != nil, line(with: "not exist", "no such file") != nil {
+      return WarrenError(.notFound, "there is no repository at \(repository); check the path, and mount its disk")
+    }
+    return nil
+  }
+
+  private func line(with phrases: String...) -> String? {
+    lines.last { line in phrases.contains(where: line.lowercased().contains) }
+  }
+}

@@ -1,0 +1,101 @@
+import ClusterModel
+import Foundation
+
+/// A snapshot describes itself in restic's tags, so a repository can be listed and restored without the cluster.
+extension BackupSnapshot {
+  /// An element of `restic snapshots --json`.
+  struct Listed: Decodable {
+    var id: String
+    var time: String
+    var hostname: String?
+    var paths: [String]?
+    var tags: [String]?
+  }
+
+  static let incompleteTag = "incomplete"
+  /// restic splits tags at commas and trims them.
+  private static let plain = CharacterSet.alphanumerics.union(CharacterSet(charactersIn: "._-/@"))
+
+  /// Each is `KEY=VALUE`, or `KEY=VALUE:VALUE`, with the values percent-encoded.
+  var tags: [String] {
+    var tags = isEmpty ? ["empty"] : []
+    func add(_ key: String, _ values: String...) {
+      let text = values.map { $0.addingPercentEncoding(withAllowedCharacters: Self.plain) ?? "" }.joined(separator: ":")
+      if !text.isEmpty { tags.append("\(key)=\(text)") }
+    }
+    add("warren", kind.rawValue)
+    add("cluster", cluster.rawValue)
+    add("generation", generation)
+    guard let volume else { return tags }
+    add("volume", volume.id.rawValue)
+    add("node", volume.nodeID?.rawValue ?? "")
+    add("stack", stack)
+    add("moment", moment, "\(members)")
+    add("path", volume.path)
+    add("device", volume.options.boundPath ?? "")
+    if let origin = volume.origin { add("origin", origin.project, origin.path) }
+    if let owner = volume.owner {
+      add("owner", owner.serviceID.rawValue, owner.serviceName, "\(owner.slot)", owner.target)
+    }
+    for user in volume.lastUsers.suffix(16) { add("user", user.service, user.stack, "\(user.slot)") }
+    for (key, value) in volume.labels.sorted(by: <) where value.utf8.count <= 1024 { add("label", key, value) }
+    return tags
+  }
+
+  /// Nil for a snapshot that Warren did not make. Any node can write snapshots, so what becomes a path is checked.
+  init?(_ listed: Listed) {
+    let tags = listed.tags ?? []
+    func all(_ key: String, count: Int) -> [[String]] {
+      tags.filter { $0.hasPrefix("\(key)=") }
+        .map { $0.dropFirst(key.count + 1).components(separatedBy: ":").compactMap(\.removingPercentEncoding) }
+        .filter { $0.count == count }
+    }
+    func one(_ key: String) -> String? { all(key, count: 1).first?.first }
+    guard let kind = one("warren").flatMap(Kind.init), let cluster = one("cluster"),
+      let time = Timestamp(restic: listed.time), listed.id.count == 64, listed.id.allSatisfy(\.isHexDigit),
+      let top = listed.paths?.first?.split(separator: "/").last, top != ".", top != ".."
+    else { return nil }
+    self.init(name: listed.hostname ?? "", kind: kind, cluster: ClusterID(cluster), time: time)
+    id = listed.id
+    self.top = String(top)
+    generation = one("generation") ?? ""
+    stack = one("stack") ?? ""
+    isEmpty = tags.contains("empty")
+    isIncomplete = tags.contains(Self.incompleteTag)
+    if let values = all("moment", count: 2).first {
+      moment = values[0]
+      members = Int(values[1]) ?? 1
+    }
+    guard let volumeID = one("volume") else { return }
+    var record = ClusterVolume(id: VolumeID(volumeID), name: name)
+    record.nodeID = one("node").map { NodeID($0) }
+    record.path = one("path") ?? ""
+    if record.isPath, name.hasSuffix(":\(record.path)") { record.name = record.path }
+    if let device = one("device") { record.options = VolumeOptions(["type": "none", "o": "bind", "device": device]) }
+    record.origin = all("origin", count: 2).first.map { .init(project: $0[0], path: $0[1]) }
+    record.owner = all("owner", count: 4).first.map {
+      .init(serviceID: ServiceID($0[0]), serviceName: $0[1], slot: Int($0[2]) ?? 0, target: $0[3])
+    }
+    record.lastUsers = all("user", count: 3).map { .init(service: $0[0], stack: $0[1], slot: Int($0[2]) ?? 0) }
+    for label in all("label", count: 2) { record.labels[label[0]] = label[1] }
+    volume = record
+  }
+}
+
+extension Timestamp {
+  /// From RFC 3339. `Date` would round the fraction.
+  init?(restic text: String) {
+    guard let match = text.wholeMatch(of: /([0-9T:-]{19})(?:\.([0-9]{1,9}))?(Z|[+-][0-9:]+)/),
+      let date = try? Date("\(match.1)\(match.3)", strategy: .iso8601)
+    else { return nil }
+    let fraction = Int32("\(match.2 ?? "")000000000".prefix(9)) ?? 0
+    self.init(seconds: Int64(date.timeIntervalSince1970), nanoseconds: fraction)
+  }
+
+  /// For `--time`, in UTC.
+  var resticText: String {
+    let (seconds, fraction) = nanosecondsSinceEpoch.quotientAndRemainder(dividingBy: 1_000_000_000)
+    let whole = Date(timeIntervalSince1970: Double(seconds)).ISO8601Format().dropLast().replacing("T", with: " ")
+    return "\(whole).\(String(fraction + 1_000_000_000).dropFirst())"
+  }
+}
