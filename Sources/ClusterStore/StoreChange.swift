@@ -13,6 +13,8 @@ package indirect enum StoreChange: Sendable, Equatable {
   case secret(old: ClusterSecret?, new: ClusterSecret?)
   case secretValue(old: SecretValue?, new: SecretValue?)
   case volume(old: ClusterVolume?, new: ClusterVolume?)
+  case backupDestination(old: BackupDestination?, new: BackupDestination?)
+  case backupRecord(old: BackupRecord?, new: BackupRecord?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
   case alert(old: AlertReceiver?, new: AlertReceiver?)
   case image(old: ImageRecord?, new: ImageRecord?)
@@ -31,6 +33,8 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .secret: .secret
     case .secretValue: .secretValue
     case .volume: .volume
+    case .backupDestination: .backupDestination
+    case .backupRecord: .backupRecord
     case .network: .network
     case .alert: .alert
     case .image: .image

@@ -6,6 +6,7 @@ package import WarrenProto
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
   case network = 12, stack, stackDeploy, operation
+  case backupDestination = 21, backupRecord
   case image = 17
   case alert = 18
 
@@ -18,6 +19,8 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .token: JoinToken.self
     case .secret: ClusterSecret.self
     case .volume: ClusterVolume.self
+    case .backupDestination: BackupDestination.self
+    case .backupRecord: BackupRecord.self
     case .request: RequestRecord.self
     case .secretValue: SecretValue.self
     case .network: ClusterNetwork.self
@@ -108,6 +111,7 @@ extension ClusterService: StoreObject {
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
   package var requiredFeatureLevel: FeatureLevel {
+    if !spec.backups.isEmpty { return .safeguards }
     if control != ServiceControl() || !pulledDigest.isEmpty || rollout?.isRebalance == true { return .commands }
     return max(spec.requiredFeatureLevel, awaitedJobs.isEmpty ? .base : .operations)
   }
@@ -155,9 +159,31 @@ extension ClusterVolume: StoreObject {
   package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
-    isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes
+    if backup != nil || inheritedBackup != nil { return .safeguards }
+    return isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes
   }
   package var uniqueKeys: [String] { name == path ? ["\(nodeID?.rawValue ?? ""):\(path)"] : [name.lowercased()] }
+}
+
+extension BackupRecord: StoreObject {
+  package static let objectKind = StoreObjectKind.backupRecord
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupRecords }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .backupRecord(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change {
+    .backupRecord(object.wire)
+  }
+  package var requiredFeatureLevel: FeatureLevel { .safeguards }
+}
+
+extension BackupDestination: StoreObject {
+  package static let objectKind = StoreObjectKind.backupDestination
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .backupDestination(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change {
+    .backupDestination(object.wire)
+  }
+  package var uniqueKeys: [String] { [name.lowercased(), "repository/\(repository)"] }
+  package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension ClusterNetwork: StoreObject {

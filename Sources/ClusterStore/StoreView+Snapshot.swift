@@ -24,6 +24,8 @@ extension StoreView {
     message.secrets = sorted(secretTable).map(\.wire)
     message.secretValues = sorted(secretValueTable).map(\.wire)
     message.volumes = sorted(volumeTable).map(\.wire)
+    message.backupDestinations = sorted(backupDestinations).map(\.wire)
+    message.backupRecords = sorted(backupRecords).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
     message.alertReceivers = sorted(alertTable).map(\.wire)
     message.images = sorted(imageTable).map(\.wire)
@@ -57,6 +59,8 @@ extension StoreView {
       for wire in message.secrets { set(try ClusterSecret(wire: wire)) }
       for wire in message.secretValues { set(SecretValue(wire: wire)) }
       for wire in message.volumes { set(try ClusterVolume(wire: wire)) }
+      for wire in message.backupDestinations { set(BackupDestination(wire: wire)) }
+      for wire in message.backupRecords { set(BackupRecord(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }
       for wire in message.alertReceivers { set(try AlertReceiver(wire: wire)) }
       for wire in message.images { set(ImageRecord(wire: wire)) }

@@ -46,7 +46,7 @@ extension ManagerAPI {
       return .with { $0.volume = unknown }
     }
     let inventory = await inventory(of: [volume.nodeID.flatMap(view.node)].compactMap(\.self), data: volume.dataID, withSizes: true)
-    return .with { $0.volume = Self.answer(volume, view.volumeKeepers(), inventory) }
+    return .with { $0.volume = Self.answer(volume, view.volumeKeepers(), inventory).withLastBackup(in: view) }
   }
 
   package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws -> Warren_V1_ListVolumesResponse {
@@ -55,7 +55,8 @@ extension ManagerAPI {
     let inventory = request.askNodes || request.sizes ? await inventory(of: Array(view.nodes), withSizes: request.sizes) : Inventory()
     let users = view.volumeKeepers()
     let records = view.volumes.filter { request.paths || !$0.isPath }
-    let all = records.map { Self.answer($0, users, inventory) } + inventory.unknown(in: store.view)
+    let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view) }
+    let all = known + inventory.unknown(in: store.view)
     let (page, next) = try Pager(request.page).page(all, by: { "\($0.id)/\($0.nodeID)" }, wire: { $0 })
     return .with { ($0.volumes, $0.nextPageToken, $0.notes) = (page, next, inventory.notes.sorted()) }
   }
@@ -149,6 +150,14 @@ extension ManagerAPI {
     let copy = copies.first { $0.dataID == volume.dataID }
     if let size = copy?.sizeBytes { answer.sizeBytes = size }
     answer.missing = copy == nil && volume.hasData
+    return answer
+  }
+}
+
+extension Warren_V1_Volume {
+  fileprivate func withLastBackup(in view: StoreView) -> Self {
+    var answer = self
+    if let time = view.lastBackup(of: VolumeID(id)) { answer.lastBackupAt = time.wire }
     return answer
   }
 }

@@ -42,6 +42,8 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let newServiceID: @Sendable () -> ServiceID
   /// Reaches the volumes of the local node and of `workers`, unless another is given.
   package let copier: VolumeCopier
+  /// Nil for a manager that has no data directory.
+  package var backups: BackupContext?
   /// Nil for a manager that has no network.
   package var portProbing: PortProbing?
   package var alertSender: AlertSender?

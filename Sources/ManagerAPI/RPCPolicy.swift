@@ -110,7 +110,15 @@ struct RPCPolicy: Sendable {
     "ProbePorts": RPCPolicy(.adminsAndManagers),
     "ListUsage": RPCPolicy(.admins, .forwardedToLeader),
 
+    "PutBackupDestination": RPCPolicy(.admins, .forwardedToLeader),
+    "DeleteBackupDestination": RPCPolicy(.admins, .forwardedToLeader),
+    "ListBackups": RPCPolicy(.admins, .forwardedToLeader),
+    "ListBackupSnapshots": RPCPolicy(.admins, .forwardedToLeader),
+    "RunBackup": RPCPolicy(.admins, .forwardedToLeader),
+    "CheckBackups": RPCPolicy(.admins, .forwardedToLeader),
+
     "CreateVolume": RPCPolicy(.admins),
+    "UpdateVolume": RPCPolicy(.admins),
     "GetVolumeByName": RPCPolicy(.admins, .forwardedToLeader),
     "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
     "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader),

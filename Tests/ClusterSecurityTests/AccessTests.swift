@@ -89,6 +89,8 @@ import Testing
       "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun",
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
+      "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
+      "CheckBackups",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole", "GetStatus", "TestAlert"]

@@ -7,7 +7,7 @@ enum Conditions {
   private static var rules: [(ConditionInputs) -> [Condition]] {
     [
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
-      failingReceivers,
+      BackupConditions.find, failingReceivers,
     ]
   }
 

@@ -7,7 +7,7 @@ extension Dispatcher {
   func followStore() async {
     while !Task.isCancelled {
       let (view, changes) = store.watch {
-        $0.changes.contains { ![.token, .secretValue, .volume, .request].contains($0.kind) || $0.changesCredentials }
+        $0.changes.contains { ![.token, .secretValue, .backupRecord, .request].contains($0.kind) }
       }
       for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index { sessions[node]?.sendAll(view, of: node) }
       expectAll(consume view)
@@ -66,6 +66,10 @@ extension Dispatcher {
     let catalog = sessions.values.contains(where: \.hasCatalog) ? view.catalogChanges(events.flatMap(\.changes)) : Changes()
     for node in shared.isEmpty && catalog.isEmpty ? Array(changes.keys) : Array(sessions.keys) {
       sessions[node]?.send(changes[node], shared: shared, catalog: catalog, until: last, of: node, in: view)
+    }
+    let affectsBackups = events.contains { $0.changes.contains(where: \.affectsBackups) }
+    for node in affectsBackups ? Array(sessions.keys) : Array(changes.keys) {
+      sessions[node]?.sendBackupPlans(view, of: node)
     }
   }
 

@@ -94,6 +94,7 @@ package actor Dispatcher {
         return nil
       }
     }
+    session.sealer = sealer
     session.sendAll(store.view, of: id)
     let isFirst = sessions.isEmpty
     let older = sessions.updateValue(session, forKey: id)

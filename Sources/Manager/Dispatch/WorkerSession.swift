@@ -27,6 +27,9 @@ struct WorkerSession {
   /// The networks whose records the worker has been sent; nil for a version that knows none.
   var networks: Set<String>?
   var hasCatalog = false
+  /// Opens the credentials in backup plans.
+  var sealer = SecretSealer.unavailable
+  var sentPlans: [BackupPlan] = []
 
   mutating func sendAll(_ view: StoreView, of node: NodeID) {
     toldUntil = view.index
@@ -38,6 +41,8 @@ struct WorkerSession {
     if let networks { assignment.network.updated = view.networkRecords.filter { $0.isVisible(in: networks) } }
     hasCatalog = view.needsCatalog(node)
     if hasCatalog { assignment.catalog.updated = view.catalogRecords }
+    sentPlans = view.backupPlans(of: node, sealer: sealer)
+    assignment.backups.updated = sentPlans
     send(assignment)
   }
 
@@ -64,6 +69,17 @@ struct WorkerSession {
       join(view.networks(of: node), view, adding: &assignment.network)
     }
     if assignment != Assignment() { send(assignment) }
+  }
+
+  /// Sends the backup plans that have changed.
+  mutating func sendBackupPlans(_ view: StoreView, of node: NodeID) {
+    let plans = view.backupPlans(of: node, sealer: sealer)
+    if plans == sentPlans { return }
+    var assignment = Assignment()
+    assignment.backups.updated = plans.filter { !sentPlans.contains($0) }
+    assignment.backups.removed = Set(sentPlans.map(\.id)).subtracting(plans.map(\.id)).sorted()
+    sentPlans = plans
+    send(assignment)
   }
 
   /// Adds the records of the networks that the node has joined, and removes those of the ones that it has left.

@@ -16,6 +16,7 @@ package final class LeaderDuties: Service {
   private let logger: Logger
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
+  private let backups = NIOLockedValueBox<BackupContext?>(nil)
   package let activity = OperationActivity()
   package let conditionReader: ConditionReader
   package let alertSender: AlertSender
@@ -37,6 +38,7 @@ package final class LeaderDuties: Service {
 
   /// Gives operations their way to the nodes. Call it before `run`.
   package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
+  package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
 
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
@@ -94,6 +96,9 @@ package final class LeaderDuties: Service {
       group.addTask { await alerts.run() }
       group.addTask { await stacks.run() }
       group.addTask { await credentials.run() }
+      if let backups = backups.withLockedValue({ $0 }) {
+        group.addTask { await BackupLoops(context: backups, term: leadership.term).run() }
+      }
       group.addTask { [store, logger] in
         // This also waits until the view has all that earlier leaders committed.
         await store.unlockVolumes { $0.term != leadership.term }

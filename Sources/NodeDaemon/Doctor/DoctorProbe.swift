@@ -4,6 +4,7 @@ import Containerd
 import Foundation
 import HostNetwork
 import Logging
+import Restic
 
 /// Looks at this machine. It changes nothing: what has to be tried out is tried in namespaces that end with the trial.
 struct DoctorProbe: Sendable {
@@ -33,7 +34,8 @@ struct DoctorProbe: Sendable {
     async let filters = isRoot ? ForwardFilter.find(for: network) : nil
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
     let runtimes = ["runc", "crun"].filter { Self.program($0) != nil }
-    let tools = ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go"].filter { Self.program($0) != nil }
+    let names = ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go", "ssh"]
+    let tools = (Restic.program == nil ? [] : ["restic"]) + names.filter { Self.program($0) != nil }
     return DoctorFacts(
       isRoot: isRoot, kernel: Self.text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines), overlay: await overlay,
       links: await links, packetRules: await rules, namespaces: Set((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/ns")) ?? []),

@@ -29,6 +29,13 @@ extension DoctorRules {
     return .ok("disk", free)
   }
 
+  static func backups(_ facts: DoctorFacts) -> DoctorCheck {
+    guard facts.tools.contains("restic") else {
+      return .warning("backups", "not installed: restic; this node cannot make backups", fix: "apt-get install restic")
+    }
+    return .ok("backups", facts.tools.contains("ssh") ? "restic, ssh" : "restic; SFTP would also need openssh-client")
+  }
+
   static func clock(_ facts: DoctorFacts) -> DoctorCheck {
     guard facts.clock.now >= earliest else {
       return .failure("time", "the clock is wrong: it shows a time before 2026", fix: "set it, then keep it right with chrony or systemd-timesyncd")

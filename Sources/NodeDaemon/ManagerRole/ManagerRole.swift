@@ -127,6 +127,12 @@ struct ManagerRole: NodeRole {
     api.conditionReader = control.duties.conditionReader
     api.alertSender = control.duties.alertSender
     control.duties.attach(to: api.copier)
+    let backups = BackupContext(
+      store: store, nodes: api.copier, sealer: SecretSealer(keys: membership.sealingKeys), node: configuration.nodeID,
+      dataDirectory: configuration.dataDirectory, logger: logger
+    ) { [api] in try await api.currentState() }
+    api.backups = backups
+    control.duties.attach(backups)
     let forwarding = LeaderForwarding(
       store: store, log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
     return try APIListening(

@@ -90,9 +90,12 @@ struct WorkerNode: Service {
       runDirectory: "/run/warren/volumes/\(cluster)-\(nodeID)", logger: logger,
       checkBinds: { [containers] in try await containers.checkMounts($0) })
     let copies = DataCopier(volumes: volumes, containers: containers, now: { .now }, logger: logger)
+    let backups = BackupReconciler(
+      copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now }, logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, catalog: catalog, ownPorts: ownPorts,
+      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups, catalog: catalog,
+      ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger))
     node.keys = keys
@@ -101,7 +104,7 @@ struct WorkerNode: Service {
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(
-      agent: agent, runtime: runtime, volumes: volumes, copies: copies, cluster: routing,
+      agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), now: { .now })
   }
 

@@ -43,6 +43,12 @@ extension Assignment {
       makeRoom(for: id.utf8.count)
       part.removedCatalog.append(id)
     }
+    for plan in backups.updated {
+      let message = plan.wire
+      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
+      part.updatedBackups.append(message)
+    }
+    part.removedBackups = backups.removed
     for task in tasks.updated {
       let message = task.wire
       makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
@@ -77,6 +83,8 @@ package struct AssignmentAssembly: Sendable {
     assignment.network.removed += part.removedNetwork
     assignment.catalog.updated += part.updatedCatalog.compactMap(CatalogRecord.init(wire:))
     assignment.catalog.removed += part.removedCatalog
+    for plan in part.updatedBackups { assignment.backups.updated.append(try BackupPlan(wire: plan)) }
+    assignment.backups.removed += part.removedBackups
     for task in part.updated { assignment.tasks.updated.append(try ClusterTask(wire: task)) }
     assignment.tasks.removed += part.removed.map { TaskID($0) }
     guard part.more else { return assignment }

@@ -14,6 +14,8 @@ extension ClusterVolume {
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
     path = wire.path
     if wire.hasOrigin { origin = Origin(wire: wire.origin) }
+    if wire.hasBackup { backup = try BackupPolicy(wire: wire.backup) }
+    if wire.hasInheritedBackup { inheritedBackup = try BackupPolicy(wire: wire.inheritedBackup) }
     if wire.disposal != .unspecified {
       disposal = try Disposal(wire: wire.disposal, default: nil, field: "Volume.disposal")
     }
@@ -44,6 +46,8 @@ extension ClusterVolume {
     }
     if let usedAt { message.usedAt = usedAt.wire }
     message.path = path
+    if let backup { message.backup = backup.wire }
+    if let inheritedBackup { message.inheritedBackup = inheritedBackup.wire }
     if let origin { message.origin = origin.wire }
     if let disposal { message.disposal = Warren_V1_Disposal(disposal) }
     message.sealedOptions = Data(options.sealed)

@@ -21,6 +21,7 @@ extension ServiceSpec {
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
+    for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -39,6 +40,7 @@ extension ServiceSpec {
     message.startsAfterCompletion = startsAfterCompletion
     message.startsAfterStart = startsAfterStart
     if let schedule { message.schedule = schedule.wire }
+    message.backups = backups.mapValues(\.wire)
     message.restore(unknown)
     return message
   }

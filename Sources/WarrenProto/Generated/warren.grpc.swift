@@ -794,6 +794,84 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "PutBackupDestination" metadata.
+        package enum PutBackupDestination: Sendable {
+            /// Request type for "PutBackupDestination".
+            package typealias Input = Warren_V1_PutBackupDestinationRequest
+            /// Response type for "PutBackupDestination".
+            package typealias Output = Warren_V1_PutBackupDestinationResponse
+            /// Descriptor for "PutBackupDestination".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "PutBackupDestination",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteBackupDestination" metadata.
+        package enum DeleteBackupDestination: Sendable {
+            /// Request type for "DeleteBackupDestination".
+            package typealias Input = Warren_V1_DeleteBackupDestinationRequest
+            /// Response type for "DeleteBackupDestination".
+            package typealias Output = Warren_V1_DeleteBackupDestinationResponse
+            /// Descriptor for "DeleteBackupDestination".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DeleteBackupDestination",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListBackups" metadata.
+        package enum ListBackups: Sendable {
+            /// Request type for "ListBackups".
+            package typealias Input = Warren_V1_ListBackupsRequest
+            /// Response type for "ListBackups".
+            package typealias Output = Warren_V1_ListBackupsResponse
+            /// Descriptor for "ListBackups".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListBackups",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListBackupSnapshots" metadata.
+        package enum ListBackupSnapshots: Sendable {
+            /// Request type for "ListBackupSnapshots".
+            package typealias Input = Warren_V1_BackupSelection
+            /// Response type for "ListBackupSnapshots".
+            package typealias Output = Warren_V1_BackupSnapshot
+            /// Descriptor for "ListBackupSnapshots".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListBackupSnapshots",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "RunBackup" metadata.
+        package enum RunBackup: Sendable {
+            /// Request type for "RunBackup".
+            package typealias Input = Warren_V1_BackupSelection
+            /// Response type for "RunBackup".
+            package typealias Output = Warren_V1_BackupProgress
+            /// Descriptor for "RunBackup".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RunBackup",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "CheckBackups" metadata.
+        package enum CheckBackups: Sendable {
+            /// Request type for "CheckBackups".
+            package typealias Input = Warren_V1_CheckBackupsRequest
+            /// Response type for "CheckBackups".
+            package typealias Output = Warren_V1_BackupProgress
+            /// Descriptor for "CheckBackups".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "CheckBackups",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "CreateVolume" metadata.
         package enum CreateVolume: Sendable {
             /// Request type for "CreateVolume".
@@ -843,6 +921,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
             package static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
                 method: "UndeleteVolume",
+                type: .unary
+            )
+        }
+        /// Namespace for "UpdateVolume" metadata.
+        package enum UpdateVolume: Sendable {
+            /// Request type for "UpdateVolume".
+            package typealias Input = Warren_V1_UpdateVolumeRequest
+            /// Response type for "UpdateVolume".
+            package typealias Output = Warren_V1_UpdateVolumeResponse
+            /// Descriptor for "UpdateVolume".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "UpdateVolume",
                 type: .unary
             )
         }
@@ -1128,10 +1219,17 @@ package enum Warren_V1_WarrenAPI: Sendable {
             CheckSecondPort.descriptor,
             ProbePorts.descriptor,
             ShareImage.descriptor,
+            PutBackupDestination.descriptor,
+            DeleteBackupDestination.descriptor,
+            ListBackups.descriptor,
+            ListBackupSnapshots.descriptor,
+            RunBackup.descriptor,
+            CheckBackups.descriptor,
             CreateVolume.descriptor,
             GetVolumeByName.descriptor,
             DeleteVolume.descriptor,
             UndeleteVolume.descriptor,
+            UpdateVolume.descriptor,
             ListVolumes.descriptor,
             ReleaseVolume.descriptor,
             SyncFiles.descriptor,
@@ -2137,6 +2235,99 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ShareImageResponse>
 
+        /// Handle the "PutBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Backups. They need feature level 9.
+        /// > Adds or changes a destination. New credentials are first tried from every connected node.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_PutBackupDestinationRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_PutBackupDestinationResponse` messages.
+        func putBackupDestination(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_PutBackupDestinationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PutBackupDestinationResponse>
+
+        /// Handle the "DeleteBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Leaves the repository as it is.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DeleteBackupDestinationRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DeleteBackupDestinationResponse` messages.
+        func deleteBackupDestination(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteBackupDestinationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteBackupDestinationResponse>
+
+        /// Handle the "ListBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListBackupsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListBackupsResponse` messages.
+        func listBackups(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListBackupsResponse>
+
+        /// Handle the "ListBackupSnapshots" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_BackupSelection` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupSnapshot` messages.
+        func listBackupSnapshots(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_BackupSelection>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>
+
+        /// Handle the "RunBackup" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_BackupSelection` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func runBackup(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_BackupSelection>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
+        /// Handle the "CheckBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_CheckBackupsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func checkBackups(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_CheckBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -2196,6 +2387,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_UndeleteVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UndeleteVolumeResponse>
+
+        /// Handle the "UpdateVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 9
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_UpdateVolumeRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_UpdateVolumeResponse` messages.
+        func updateVolume(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_UpdateVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UpdateVolumeResponse>
 
         /// Handle the "ListVolumes" method.
         ///
@@ -3422,6 +3631,99 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ShareImageResponse>
 
+        /// Handle the "PutBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Backups. They need feature level 9.
+        /// > Adds or changes a destination. New credentials are first tried from every connected node.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PutBackupDestinationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_PutBackupDestinationResponse` message.
+        func putBackupDestination(
+            request: GRPCCore.ServerRequest<Warren_V1_PutBackupDestinationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_PutBackupDestinationResponse>
+
+        /// Handle the "DeleteBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Leaves the repository as it is.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteBackupDestinationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DeleteBackupDestinationResponse` message.
+        func deleteBackupDestination(
+            request: GRPCCore.ServerRequest<Warren_V1_DeleteBackupDestinationRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteBackupDestinationResponse>
+
+        /// Handle the "ListBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListBackupsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListBackupsResponse` message.
+        func listBackups(
+            request: GRPCCore.ServerRequest<Warren_V1_ListBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListBackupsResponse>
+
+        /// Handle the "ListBackupSnapshots" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupSnapshot` messages.
+        func listBackupSnapshots(
+            request: GRPCCore.ServerRequest<Warren_V1_BackupSelection>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>
+
+        /// Handle the "RunBackup" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func runBackup(
+            request: GRPCCore.ServerRequest<Warren_V1_BackupSelection>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
+        /// Handle the "CheckBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckBackupsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func checkBackups(
+            request: GRPCCore.ServerRequest<Warren_V1_CheckBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -3481,6 +3783,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_UndeleteVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse>
+
+        /// Handle the "UpdateVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 9
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_UpdateVolumeResponse` message.
+        func updateVolume(
+            request: GRPCCore.ServerRequest<Warren_V1_UpdateVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_UpdateVolumeResponse>
 
         /// Handle the "ListVolumes" method.
         ///
@@ -4712,6 +5032,102 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "PutBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Backups. They need feature level 9.
+        /// > Adds or changes a destination. New credentials are first tried from every connected node.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_PutBackupDestinationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_PutBackupDestinationResponse` to respond with.
+        func putBackupDestination(
+            request: Warren_V1_PutBackupDestinationRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_PutBackupDestinationResponse
+
+        /// Handle the "DeleteBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Leaves the repository as it is.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DeleteBackupDestinationRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DeleteBackupDestinationResponse` to respond with.
+        func deleteBackupDestination(
+            request: Warren_V1_DeleteBackupDestinationRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DeleteBackupDestinationResponse
+
+        /// Handle the "ListBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListBackupsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListBackupsResponse` to respond with.
+        func listBackups(
+            request: Warren_V1_ListBackupsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListBackupsResponse
+
+        /// Handle the "ListBackupSnapshots" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_BackupSelection` message.
+        ///   - response: A response stream of `Warren_V1_BackupSnapshot` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func listBackupSnapshots(
+            request: Warren_V1_BackupSelection,
+            response: GRPCCore.RPCWriter<Warren_V1_BackupSnapshot>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "RunBackup" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_BackupSelection` message.
+        ///   - response: A response stream of `Warren_V1_BackupProgress` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func runBackup(
+            request: Warren_V1_BackupSelection,
+            response: GRPCCore.RPCWriter<Warren_V1_BackupProgress>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "CheckBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_CheckBackupsRequest` message.
+        ///   - response: A response stream of `Warren_V1_BackupProgress` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func checkBackups(
+            request: Warren_V1_CheckBackupsRequest,
+            response: GRPCCore.RPCWriter<Warren_V1_BackupProgress>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -4771,6 +5187,24 @@ extension Warren_V1_WarrenAPI {
             request: Warren_V1_UndeleteVolumeRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_UndeleteVolumeResponse
+
+        /// Handle the "UpdateVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 9
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_UpdateVolumeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_UpdateVolumeResponse` to respond with.
+        func updateVolume(
+            request: Warren_V1_UpdateVolumeRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_UpdateVolumeResponse
 
         /// Handle the "ListVolumes" method.
         ///
@@ -5686,6 +6120,72 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.PutBackupDestination.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PutBackupDestinationRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PutBackupDestinationResponse>(),
+            handler: { request, context in
+                try await self.putBackupDestination(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DeleteBackupDestination.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteBackupDestinationRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteBackupDestinationResponse>(),
+            handler: { request, context in
+                try await self.deleteBackupDestination(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListBackups.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListBackupsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListBackupsResponse>(),
+            handler: { request, context in
+                try await self.listBackups(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListBackupSnapshots.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupSelection>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupSnapshot>(),
+            handler: { request, context in
+                try await self.listBackupSnapshots(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RunBackup.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupSelection>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupProgress>(),
+            handler: { request, context in
+                try await self.runBackup(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.CheckBackups.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CheckBackupsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupProgress>(),
+            handler: { request, context in
+                try await self.checkBackups(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.CreateVolume.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CreateVolumeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CreateVolumeResponse>(),
@@ -5724,6 +6224,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UndeleteVolumeResponse>(),
             handler: { request, context in
                 try await self.undeleteVolume(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.UpdateVolume.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UpdateVolumeRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UpdateVolumeResponse>(),
+            handler: { request, context in
+                try await self.updateVolume(
                     request: request,
                     context: context
                 )
@@ -6549,6 +7060,72 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         return response
     }
 
+    package func putBackupDestination(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_PutBackupDestinationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_PutBackupDestinationResponse> {
+        let response = try await self.putBackupDestination(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deleteBackupDestination(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteBackupDestinationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteBackupDestinationResponse> {
+        let response = try await self.deleteBackupDestination(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listBackups(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListBackupsResponse> {
+        let response = try await self.listBackups(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listBackupSnapshots(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_BackupSelection>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot> {
+        let response = try await self.listBackupSnapshots(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func runBackup(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_BackupSelection>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        let response = try await self.runBackup(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func checkBackups(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_CheckBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        let response = try await self.checkBackups(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
     package func createVolume(
         request: GRPCCore.StreamingServerRequest<Warren_V1_CreateVolumeRequest>,
         context: GRPCCore.ServerContext
@@ -6587,6 +7164,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UndeleteVolumeResponse> {
         let response = try await self.undeleteVolume(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func updateVolume(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_UpdateVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_UpdateVolumeResponse> {
+        let response = try await self.updateVolume(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -7579,6 +8167,96 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         )
     }
 
+    package func putBackupDestination(
+        request: GRPCCore.ServerRequest<Warren_V1_PutBackupDestinationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_PutBackupDestinationResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_PutBackupDestinationResponse>(
+            message: try await self.putBackupDestination(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deleteBackupDestination(
+        request: GRPCCore.ServerRequest<Warren_V1_DeleteBackupDestinationRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteBackupDestinationResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DeleteBackupDestinationResponse>(
+            message: try await self.deleteBackupDestination(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listBackups(
+        request: GRPCCore.ServerRequest<Warren_V1_ListBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListBackupsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListBackupsResponse>(
+            message: try await self.listBackups(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listBackupSnapshots(
+        request: GRPCCore.ServerRequest<Warren_V1_BackupSelection>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>(
+            metadata: [:],
+            producer: { writer in
+                try await self.listBackupSnapshots(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func runBackup(
+        request: GRPCCore.ServerRequest<Warren_V1_BackupSelection>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>(
+            metadata: [:],
+            producer: { writer in
+                try await self.runBackup(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func checkBackups(
+        request: GRPCCore.ServerRequest<Warren_V1_CheckBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>(
+            metadata: [:],
+            producer: { writer in
+                try await self.checkBackups(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
     package func createVolume(
         request: GRPCCore.ServerRequest<Warren_V1_CreateVolumeRequest>,
         context: GRPCCore.ServerContext
@@ -7624,6 +8302,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse> {
         return GRPCCore.ServerResponse<Warren_V1_UndeleteVolumeResponse>(
             message: try await self.undeleteVolume(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func updateVolume(
+        request: GRPCCore.ServerRequest<Warren_V1_UpdateVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_UpdateVolumeResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_UpdateVolumeResponse>(
+            message: try await self.updateVolume(
                 request: request.message,
                 context: context
             ),
@@ -9135,6 +9826,129 @@ extension Warren_V1_WarrenAPI {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_ShareImageResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "PutBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Backups. They need feature level 9.
+        /// > Adds or changes a destination. New credentials are first tried from every connected node.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PutBackupDestinationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_PutBackupDestinationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_PutBackupDestinationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func putBackupDestination<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PutBackupDestinationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PutBackupDestinationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_PutBackupDestinationResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PutBackupDestinationResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Leaves the repository as it is.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteBackupDestinationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteBackupDestinationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteBackupDestinationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteBackupDestination<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteBackupDestinationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteBackupDestinationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteBackupDestinationResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteBackupDestinationResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListBackupsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListBackupsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListBackupsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListBackupSnapshots" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - serializer: A serializer for `Warren_V1_BackupSelection` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupSnapshot` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listBackupSnapshots<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_BackupSelection>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupSnapshot>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RunBackup" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - serializer: A serializer for `Warren_V1_BackupSelection` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func runBackup<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_BackupSelection>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "CheckBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func checkBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -9213,6 +10027,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_UndeleteVolumeResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UndeleteVolumeResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "UpdateVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 9
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_UpdateVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_UpdateVolumeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func updateVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_UpdateVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_UpdateVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_UpdateVolumeResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UpdateVolumeResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListVolumes" method.
@@ -11463,6 +12300,189 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "PutBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Backups. They need feature level 9.
+        /// > Adds or changes a destination. New credentials are first tried from every connected node.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PutBackupDestinationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_PutBackupDestinationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_PutBackupDestinationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func putBackupDestination<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PutBackupDestinationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PutBackupDestinationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_PutBackupDestinationResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PutBackupDestinationResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.PutBackupDestination.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteBackupDestination" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Leaves the repository as it is.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteBackupDestinationRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteBackupDestinationRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteBackupDestinationResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deleteBackupDestination<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteBackupDestinationRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteBackupDestinationRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteBackupDestinationResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteBackupDestinationResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DeleteBackupDestination.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListBackupsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListBackupsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListBackupsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListBackups.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListBackupSnapshots" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - serializer: A serializer for `Warren_V1_BackupSelection` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupSnapshot` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listBackupSnapshots<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_BackupSelection>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupSnapshot>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListBackupSnapshots.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RunBackup" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+        ///   - serializer: A serializer for `Warren_V1_BackupSelection` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func runBackup<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_BackupSelection>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RunBackup.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "CheckBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_CheckBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_CheckBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func checkBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_CheckBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_CheckBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.CheckBackups.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -11580,6 +12600,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.UndeleteVolume.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "UpdateVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > needs feature level 9
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_UpdateVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_UpdateVolumeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func updateVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_UpdateVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_UpdateVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_UpdateVolumeResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UpdateVolumeResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.UpdateVolume.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -13707,6 +14761,159 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "PutBackupDestination" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Backups. They need feature level 9.
+    /// > Adds or changes a destination. New credentials are first tried from every connected node.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_PutBackupDestinationRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func putBackupDestination<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_PutBackupDestinationRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PutBackupDestinationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.putBackupDestination(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PutBackupDestinationRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PutBackupDestinationResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteBackupDestination" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Leaves the repository as it is.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DeleteBackupDestinationRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteBackupDestination<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DeleteBackupDestinationRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteBackupDestinationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteBackupDestination(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteBackupDestinationRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteBackupDestinationResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListBackups" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListBackupsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listBackups<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListBackupsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListBackupsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listBackups(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListBackupsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListBackupsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListBackupSnapshots" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listBackupSnapshots<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.listBackupSnapshots(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupSelection>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupSnapshot>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunBackup" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_BackupSelection` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func runBackup<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_BackupSelection>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.runBackup(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupSelection>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupProgress>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckBackups" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_CheckBackupsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkBackups<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_CheckBackupsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.checkBackups(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CheckBackupsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupProgress>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "CreateVolume" method.
     ///
     /// > Source IDL Documentation:
@@ -13806,6 +15013,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UndeleteVolumeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UndeleteVolumeResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdateVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > needs feature level 9
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_UpdateVolumeRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func updateVolume<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_UpdateVolumeRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UpdateVolumeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.updateVolume(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_UpdateVolumeRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_UpdateVolumeResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -16085,6 +17321,183 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "PutBackupDestination" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Backups. They need feature level 9.
+    /// > Adds or changes a destination. New credentials are first tried from every connected node.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func putBackupDestination<Result>(
+        _ message: Warren_V1_PutBackupDestinationRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_PutBackupDestinationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_PutBackupDestinationRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.putBackupDestination(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteBackupDestination" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Leaves the repository as it is.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteBackupDestination<Result>(
+        _ message: Warren_V1_DeleteBackupDestinationRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteBackupDestinationResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DeleteBackupDestinationRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteBackupDestination(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListBackups" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listBackups<Result>(
+        _ message: Warren_V1_ListBackupsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListBackupsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListBackupsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listBackups(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListBackupSnapshots" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listBackupSnapshots<Result>(
+        _ message: Warren_V1_BackupSelection,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_BackupSelection>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listBackupSnapshots(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunBackup" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func runBackup<Result>(
+        _ message: Warren_V1_BackupSelection,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_BackupSelection>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.runBackup(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "CheckBackups" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func checkBackups<Result>(
+        _ message: Warren_V1_CheckBackupsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_CheckBackupsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.checkBackups(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "CreateVolume" method.
     ///
     /// > Source IDL Documentation:
@@ -16199,6 +17612,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.undeleteVolume(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdateVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > needs feature level 9
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func updateVolume<Result>(
+        _ message: Warren_V1_UpdateVolumeRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_UpdateVolumeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_UpdateVolumeRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.updateVolume(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -842,6 +842,58 @@ package nonisolated enum Warren_V1_PeerPath: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+package nonisolated enum Warren_V1_BackupMethod: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case off // = 1
+
+  /// from a point-in-time copy
+  case copy // = 2
+
+  /// from the files as they are
+  case live // = 3
+
+  /// the output of a command
+  case command // = 4
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .off
+    case 2: self = .copy
+    case 3: self = .live
+    case 4: self = .command
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .off: return 1
+    case .copy: return 2
+    case .live: return 3
+    case .command: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_BackupMethod] = [
+    .unspecified,
+    .off,
+    .copy,
+    .live,
+    .command,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_VolumeHold: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -1334,6 +1386,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case token // = 5
   case secret // = 6
   case volume // = 7
+  case backupDestination // = 21
+  case backupRecord // = 22
   case request // = 8
   case secretValue // = 9
 
@@ -1372,6 +1426,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 15: self = .operation
     case 17: self = .image
     case 18: self = .alert
+    case 21: self = .backupDestination
+    case 22: self = .backupRecord
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1396,6 +1452,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .operation: return 15
     case .image: return 17
     case .alert: return 18
+    case .backupDestination: return 21
+    case .backupRecord: return 22
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1410,6 +1468,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .token,
     .secret,
     .volume,
+    .backupDestination,
+    .backupRecord,
     .request,
     .secretValue,
     .config,
@@ -2751,6 +2811,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package var hasSchedule: Bool {_storage._schedule != nil}
   /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
   package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
+
+  /// For what it writes to, by mount target; "*" is for every other target. Needs feature level 9.
+  package var backups: Dictionary<String,Warren_V1_BackupPolicy> {
+    get {_storage._backups}
+    set {_uniqueStorage()._backups = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4577,6 +4643,26 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `usedAt`. Subsequent reads from it will return its default value.
   package mutating func clearUsedAt() {_uniqueStorage()._usedAt = nil}
 
+  /// needs feature level 9
+  package var backup: Warren_V1_BackupPolicy {
+    get {_storage._backup ?? Warren_V1_BackupPolicy()}
+    set {_uniqueStorage()._backup = newValue}
+  }
+  /// Returns true if `backup` has been explicitly set.
+  package var hasBackup: Bool {_storage._backup != nil}
+  /// Clears the value of `backup`. Subsequent reads from it will return its default value.
+  package mutating func clearBackup() {_uniqueStorage()._backup = nil}
+
+  /// from the service that last wrote to it; `backup` overrides it
+  package var inheritedBackup: Warren_V1_BackupPolicy {
+    get {_storage._inheritedBackup ?? Warren_V1_BackupPolicy()}
+    set {_uniqueStorage()._inheritedBackup = newValue}
+  }
+  /// Returns true if `inheritedBackup` has been explicitly set.
+  package var hasInheritedBackup: Bool {_storage._inheritedBackup != nil}
+  /// Clears the value of `inheritedBackup`. Subsequent reads from it will return its default value.
+  package mutating func clearInheritedBackup() {_uniqueStorage()._inheritedBackup = nil}
+
   /// These need feature level 6.
   package var path: String {
     get {_storage._path}
@@ -4647,6 +4733,238 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     get {_storage._empty}
     set {_uniqueStorage()._empty = newValue}
   }
+
+  /// of its newest good backup
+  package var lastBackupAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._lastBackupAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._lastBackupAt = newValue}
+  }
+  /// Returns true if `lastBackupAt` has been explicitly set.
+  package var hasLastBackupAt: Bool {_storage._lastBackupAt != nil}
+  /// Clears the value of `lastBackupAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastBackupAt() {_uniqueStorage()._lastBackupAt = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_BackupPolicy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var method: Warren_V1_BackupMethod = .unspecified
+
+  package var command: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_BackupDestination: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var repository: String {
+    get {_storage._repository}
+    set {_uniqueStorage()._repository = newValue}
+  }
+
+  package var schedule: Warren_V1_JobSchedule {
+    get {_storage._schedule ?? Warren_V1_JobSchedule()}
+    set {_uniqueStorage()._schedule = newValue}
+  }
+  /// Returns true if `schedule` has been explicitly set.
+  package var hasSchedule: Bool {_storage._schedule != nil}
+  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
+  package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
+
+  /// such as 7d,4w,6m
+  package var keep: String {
+    get {_storage._keep}
+    set {_uniqueStorage()._keep = newValue}
+  }
+
+  /// empty = all data
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
+
+  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._maxFreeze = newValue}
+  }
+  /// Returns true if `maxFreeze` has been explicitly set.
+  package var hasMaxFreeze: Bool {_storage._maxFreeze != nil}
+  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxFreeze() {_uniqueStorage()._maxFreeze = nil}
+
+  /// BackupCredentials; never in answers
+  package var sealedCredentials: Data {
+    get {_storage._sealedCredentials}
+    set {_uniqueStorage()._sealedCredentials = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// In clear.
+package nonisolated struct Warren_V1_BackupAccess: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var repository: String = String()
+
+  package var password: String = String()
+
+  package var environment: Dictionary<String,String> = [:]
+
+  package var sshKey: String = String()
+
+  package var knownHosts: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_BackupCredentials: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var owner: Warren_V1_BackupAccess {
+    get {_owner ?? Warren_V1_BackupAccess()}
+    set {_owner = newValue}
+  }
+  /// Returns true if `owner` has been explicitly set.
+  package var hasOwner: Bool {self._owner != nil}
+  /// Clears the value of `owner`. Subsequent reads from it will return its default value.
+  package mutating func clearOwner() {self._owner = nil}
+
+  /// opens only the repository of volumes
+  package var nodePassword: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _owner: Warren_V1_BackupAccess? = nil
+}
+
+/// The latest attempt and the latest success of one subject at one destination.
+package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  package var destinationID: String {
+    get {_storage._destinationID}
+    set {_uniqueStorage()._destinationID = newValue}
+  }
+
+  /// a volume's id, "cluster state", "pruning" or "check"
+  package var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
+
+  package var attemptedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._attemptedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._attemptedAt = newValue}
+  }
+  /// Returns true if `attemptedAt` has been explicitly set.
+  package var hasAttemptedAt: Bool {_storage._attemptedAt != nil}
+  /// Clears the value of `attemptedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearAttemptedAt() {_uniqueStorage()._attemptedAt = nil}
+
+  package var running: Bool {
+    get {_storage._running}
+    set {_uniqueStorage()._running = newValue}
+  }
+
+  package var error: String {
+    get {_storage._error}
+    set {_uniqueStorage()._error = newValue}
+  }
+
+  package var incomplete: Bool {
+    get {_storage._incomplete}
+    set {_uniqueStorage()._incomplete = newValue}
+  }
+
+  /// since the last success, which the other fields describe
+  package var failures: UInt32 {
+    get {_storage._failures}
+    set {_uniqueStorage()._failures = newValue}
+  }
+
+  package var succeededAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._succeededAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._succeededAt = newValue}
+  }
+  /// Returns true if `succeededAt` has been explicitly set.
+  package var hasSucceededAt: Bool {_storage._succeededAt != nil}
+  /// Clears the value of `succeededAt`. Subsequent reads from it will return its default value.
+  package mutating func clearSucceededAt() {_uniqueStorage()._succeededAt = nil}
+
+  package var snapshotID: String {
+    get {_storage._snapshotID}
+    set {_uniqueStorage()._snapshotID = newValue}
+  }
+
+  package var sizeBytes: Int64 {
+    get {_storage._sizeBytes}
+    set {_uniqueStorage()._sizeBytes = newValue}
+  }
+
+  package var frozenFor: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._frozenFor ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._frozenFor = newValue}
+  }
+  /// Returns true if `frozenFor` has been explicitly set.
+  package var hasFrozenFor: Bool {_storage._frozenFor != nil}
+  /// Clears the value of `frozenFor`. Subsequent reads from it will return its default value.
+  package mutating func clearFrozenFor() {_uniqueStorage()._frozenFor = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5865,6 +6183,22 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .volume(newValue)}
   }
 
+  package var backupDestination: Warren_V1_BackupDestination {
+    get {
+      if case .backupDestination(let v)? = change {return v}
+      return Warren_V1_BackupDestination()
+    }
+    set {change = .backupDestination(newValue)}
+  }
+
+  package var backupRecord: Warren_V1_BackupRecord {
+    get {
+      if case .backupRecord(let v)? = change {return v}
+      return Warren_V1_BackupRecord()
+    }
+    set {change = .backupRecord(newValue)}
+  }
+
   package var request: Warren_V1_RequestRecord {
     get {
       if case .request(let v)? = change {return v}
@@ -5956,6 +6290,8 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case token(Warren_V1_JoinToken)
     case secret(Warren_V1_Secret)
     case volume(Warren_V1_Volume)
+    case backupDestination(Warren_V1_BackupDestination)
+    case backupRecord(Warren_V1_BackupRecord)
     case request(Warren_V1_RequestRecord)
     case remove(Warren_V1_ObjectReference)
     /// Changes nothing: only checks that the object still has the expected version.
@@ -6040,6 +6376,16 @@ package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
   package var volumes: [Warren_V1_Volume] {
     get {_storage._volumes}
     set {_uniqueStorage()._volumes = newValue}
+  }
+
+  package var backupDestinations: [Warren_V1_BackupDestination] {
+    get {_storage._backupDestinations}
+    set {_uniqueStorage()._backupDestinations = newValue}
+  }
+
+  package var backupRecords: [Warren_V1_BackupRecord] {
+    get {_storage._backupRecords}
+    set {_uniqueStorage()._backupRecords = newValue}
   }
 
   package var requests: [Warren_V1_RequestRecord] {
@@ -9034,6 +9380,370 @@ package nonisolated struct Warren_V1_UndeleteVolumeResponse: Sendable {
   fileprivate var _volume: Warren_V1_Volume? = nil
 }
 
+package nonisolated struct Warren_V1_UpdateVolumeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// id, name or path
+  package var id: String = String()
+
+  /// without a method = the default
+  package var backup: Warren_V1_BackupPolicy {
+    get {_backup ?? Warren_V1_BackupPolicy()}
+    set {_backup = newValue}
+  }
+  /// Returns true if `backup` has been explicitly set.
+  package var hasBackup: Bool {self._backup != nil}
+  /// Clears the value of `backup`. Subsequent reads from it will return its default value.
+  package mutating func clearBackup() {self._backup = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _backup: Warren_V1_BackupPolicy? = nil
+}
+
+package nonisolated struct Warren_V1_UpdateVolumeResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var volume: Warren_V1_Volume {
+    get {_volume ?? Warren_V1_Volume()}
+    set {_volume = newValue}
+  }
+  /// Returns true if `volume` has been explicitly set.
+  package var hasVolume: Bool {self._volume != nil}
+  /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+  package mutating func clearVolume() {self._volume = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _volume: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_PutBackupDestinationRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var requestID: String = String()
+
+  /// it must exist, and keeps what is absent here
+  package var update: Bool = false
+
+  /// an update keeps the fields that are empty, and the repository
+  package var access: Warren_V1_BackupAccess {
+    get {_access ?? Warren_V1_BackupAccess()}
+    set {_access = newValue}
+  }
+  /// Returns true if `access` has been explicitly set.
+  package var hasAccess: Bool {self._access != nil}
+  /// Clears the value of `access`. Subsequent reads from it will return its default value.
+  package mutating func clearAccess() {self._access = nil}
+
+  package var schedule: String {
+    get {_schedule ?? String()}
+    set {_schedule = newValue}
+  }
+  /// Returns true if `schedule` has been explicitly set.
+  package var hasSchedule: Bool {self._schedule != nil}
+  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
+  package mutating func clearSchedule() {self._schedule = nil}
+
+  package var timeZone: String {
+    get {_timeZone ?? String()}
+    set {_timeZone = newValue}
+  }
+  /// Returns true if `timeZone` has been explicitly set.
+  package var hasTimeZone: Bool {self._timeZone != nil}
+  /// Clears the value of `timeZone`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeZone() {self._timeZone = nil}
+
+  package var keep: String {
+    get {_keep ?? String()}
+    set {_keep = newValue}
+  }
+  /// Returns true if `keep` has been explicitly set.
+  package var hasKeep: Bool {self._keep != nil}
+  /// Clears the value of `keep`. Subsequent reads from it will return its default value.
+  package mutating func clearKeep() {self._keep = nil}
+
+  package var stack: String {
+    get {_stack ?? String()}
+    set {_stack = newValue}
+  }
+  /// Returns true if `stack` has been explicitly set.
+  package var hasStack: Bool {self._stack != nil}
+  /// Clears the value of `stack`. Subsequent reads from it will return its default value.
+  package mutating func clearStack() {self._stack = nil}
+
+  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_maxFreeze = newValue}
+  }
+  /// Returns true if `maxFreeze` has been explicitly set.
+  package var hasMaxFreeze: Bool {self._maxFreeze != nil}
+  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxFreeze() {self._maxFreeze = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _access: Warren_V1_BackupAccess? = nil
+  fileprivate var _schedule: String? = nil
+  fileprivate var _timeZone: String? = nil
+  fileprivate var _keep: String? = nil
+  fileprivate var _stack: String? = nil
+  fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_PutBackupDestinationResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var status: Warren_V1_BackupStatus {
+    get {_status ?? Warren_V1_BackupStatus()}
+    set {_status = newValue}
+  }
+  /// Returns true if `status` has been explicitly set.
+  package var hasStatus: Bool {self._status != nil}
+  /// Clears the value of `status`. Subsequent reads from it will return its default value.
+  package mutating func clearStatus() {self._status = nil}
+
+  package var triedNodes: [String] = []
+
+  package var notes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _status: Warren_V1_BackupStatus? = nil
+}
+
+package nonisolated struct Warren_V1_DeleteBackupDestinationRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeleteBackupDestinationResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ListBackupsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ListBackupsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destinations: [Warren_V1_BackupStatus] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_BackupStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: Warren_V1_BackupDestination {
+    get {_destination ?? Warren_V1_BackupDestination()}
+    set {_destination = newValue}
+  }
+  /// Returns true if `destination` has been explicitly set.
+  package var hasDestination: Bool {self._destination != nil}
+  /// Clears the value of `destination`. Subsequent reads from it will return its default value.
+  package mutating func clearDestination() {self._destination = nil}
+
+  package var nextRunAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_nextRunAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_nextRunAt = newValue}
+  }
+  /// Returns true if `nextRunAt` has been explicitly set.
+  package var hasNextRunAt: Bool {self._nextRunAt != nil}
+  /// Clears the value of `nextRunAt`. Subsequent reads from it will return its default value.
+  package mutating func clearNextRunAt() {self._nextRunAt = nil}
+
+  package var entries: [Warren_V1_BackupStatus.Entry] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Entry: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var nodeID: String = String()
+
+    package var method: Warren_V1_BackupMethod = .unspecified
+
+    /// ok, pending, running, failed, incomplete, overdue or excluded
+    package var state: String = String()
+
+    /// for the last four
+    package var reason: String = String()
+
+    package var record: Warren_V1_BackupRecord {
+      get {_record ?? Warren_V1_BackupRecord()}
+      set {_record = newValue}
+    }
+    /// Returns true if `record` has been explicitly set.
+    package var hasRecord: Bool {self._record != nil}
+    /// Clears the value of `record`. Subsequent reads from it will return its default value.
+    package mutating func clearRecord() {self._record = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _record: Warren_V1_BackupRecord? = nil
+  }
+
+  package init() {}
+
+  fileprivate var _destination: Warren_V1_BackupDestination? = nil
+  fileprivate var _nextRunAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// An empty field selects all.
+package nonisolated struct Warren_V1_BackupSelection: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: String = String()
+
+  package var volume: String = String()
+
+  package var stack: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var destination: String = String()
+
+  package var name: String = String()
+
+  package var time: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_time ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_time = newValue}
+  }
+  /// Returns true if `time` has been explicitly set.
+  package var hasTime: Bool {self._time != nil}
+  /// Clears the value of `time`. Subsequent reads from it will return its default value.
+  package mutating func clearTime() {self._time = nil}
+
+  /// copy, live, dump or state
+  package var kind: String = String()
+
+  package var clusterID: String = String()
+
+  package var stack: String = String()
+
+  package var nodeID: String = String()
+
+  package var incomplete: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _time: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_BackupProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: String = String()
+
+  package var name: String = String()
+
+  package var step: String = String()
+
+  package var doneBytes: Int64 = 0
+
+  package var totalBytes: Int64 = 0
+
+  /// in the last message about this name
+  package var result: Warren_V1_BackupRecord {
+    get {_result ?? Warren_V1_BackupRecord()}
+    set {_result = newValue}
+  }
+  /// Returns true if `result` has been explicitly set.
+  package var hasResult: Bool {self._result != nil}
+  /// Clears the value of `result`. Subsequent reads from it will return its default value.
+  package mutating func clearResult() {self._result = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _result: Warren_V1_BackupRecord? = nil
+}
+
+package nonisolated struct Warren_V1_CheckBackupsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty = all
+  package var destination: String = String()
+
+  package var readData: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_ReleaseVolumeRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -10148,6 +10858,10 @@ nonisolated extension Warren_V1_PeerPath: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PEER_PATH_UNSPECIFIED\0\u{1}PEER_PATH_DIRECT\0\u{1}PEER_PATH_RELAYED\0\u{1}PEER_PATH_UNREACHABLE\0\u{1}PEER_PATH_IDLE\0")
 }
 
+nonisolated extension Warren_V1_BackupMethod: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0BACKUP_METHOD_UNSPECIFIED\0\u{1}BACKUP_METHOD_OFF\0\u{1}BACKUP_METHOD_COPY\0\u{1}BACKUP_METHOD_LIVE\0\u{1}BACKUP_METHOD_COMMAND\0")
+}
+
 nonisolated extension Warren_V1_VolumeHold: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0VOLUME_HOLD_UNSPECIFIED\0\u{1}VOLUME_HOLD_LOST\0\u{1}VOLUME_HOLD_SWITCHING\0")
 }
@@ -10185,7 +10899,7 @@ nonisolated extension Warren_V1_OperationStep: SwiftProtobuf._ProtoNameProviding
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -11842,7 +12556,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -11855,6 +12569,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _startsAfterCompletion: [String] = []
     var _startsAfterStart: [String] = []
     var _schedule: Warren_V1_JobSchedule? = nil
+    var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11875,6 +12590,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _startsAfterCompletion = source._startsAfterCompletion
       _startsAfterStart = source._startsAfterStart
       _schedule = source._schedule
+      _backups = source._backups
     }
   }
 
@@ -11928,6 +12644,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 9: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterCompletion) }()
         case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
+        case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
         default: break
         }
       }
@@ -11978,6 +12695,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._schedule {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       } }()
+      if !_storage._backups.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: _storage._backups, fieldNumber: 21)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11997,6 +12717,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._startsAfterCompletion != rhs_storage._startsAfterCompletion {return false}
         if _storage._startsAfterStart != rhs_storage._startsAfterStart {return false}
         if _storage._schedule != rhs_storage._schedule {return false}
+        if _storage._backups != rhs_storage._backups {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -14662,7 +15383,7 @@ nonisolated extension Warren_V1_Peer: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{4}\u{11}sealed_options\0\u{2}\u{1e}hold\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -14680,6 +15401,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _bindings: UInt64 = 0
     var _lastUsers: [Warren_V1_VolumeUser] = []
     var _usedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _backup: Warren_V1_BackupPolicy? = nil
+    var _inheritedBackup: Warren_V1_BackupPolicy? = nil
     var _path: String = String()
     var _origin: Warren_V1_VolumeOrigin? = nil
     var _disposal: Warren_V1_Disposal = .unspecified
@@ -14690,6 +15413,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _missing: Bool = false
     var _deletedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _empty: Bool = false
+    var _lastBackupAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -14715,6 +15439,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _bindings = source._bindings
       _lastUsers = source._lastUsers
       _usedAt = source._usedAt
+      _backup = source._backup
+      _inheritedBackup = source._inheritedBackup
       _path = source._path
       _origin = source._origin
       _disposal = source._disposal
@@ -14725,6 +15451,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _missing = source._missing
       _deletedAt = source._deletedAt
       _empty = source._empty
+      _lastBackupAt = source._lastBackupAt
     }
   }
 
@@ -14766,6 +15493,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 21: try { try decoder.decodeSingularEnumField(value: &_storage._disposal) }()
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._deletedAt) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._empty) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
+        case 31: try { try decoder.decodeSingularMessageField(value: &_storage._inheritedBackup) }()
+        case 32: try { try decoder.decodeSingularMessageField(value: &_storage._lastBackupAt) }()
         case 40: try { try decoder.decodeSingularBytesField(value: &_storage._sealedOptions) }()
         case 70: try { try decoder.decodeSingularEnumField(value: &_storage._hold) }()
         default: break
@@ -14849,6 +15579,15 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._empty != false {
         try visitor.visitSingularBoolField(value: _storage._empty, fieldNumber: 23)
       }
+      try { if let v = _storage._backup {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
+      try { if let v = _storage._inheritedBackup {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+      } }()
+      try { if let v = _storage._lastBackupAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+      } }()
       if !_storage._sealedOptions.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._sealedOptions, fieldNumber: 40)
       }
@@ -14879,6 +15618,8 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._bindings != rhs_storage._bindings {return false}
         if _storage._lastUsers != rhs_storage._lastUsers {return false}
         if _storage._usedAt != rhs_storage._usedAt {return false}
+        if _storage._backup != rhs_storage._backup {return false}
+        if _storage._inheritedBackup != rhs_storage._inheritedBackup {return false}
         if _storage._path != rhs_storage._path {return false}
         if _storage._origin != rhs_storage._origin {return false}
         if _storage._disposal != rhs_storage._disposal {return false}
@@ -14889,6 +15630,404 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._missing != rhs_storage._missing {return false}
         if _storage._deletedAt != rhs_storage._deletedAt {return false}
         if _storage._empty != rhs_storage._empty {return false}
+        if _storage._lastBackupAt != rhs_storage._lastBackupAt {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupPolicy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}method\0\u{1}command\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.method) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.command) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.method != .unspecified {
+      try visitor.visitSingularEnumField(value: self.method, fieldNumber: 1)
+    }
+    if !self.command.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.command, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupPolicy, rhs: Warren_V1_BackupPolicy) -> Bool {
+    if lhs.method != rhs.method {return false}
+    if lhs.command != rhs.command {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupDestination"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}repository\0\u{1}schedule\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0\u{3}sealed_credentials\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _name: String = String()
+    var _repository: String = String()
+    var _schedule: Warren_V1_JobSchedule? = nil
+    var _keep: String = String()
+    var _stack: String = String()
+    var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _sealedCredentials: Data = Data()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _meta = source._meta
+      _name = source._name
+      _repository = source._repository
+      _schedule = source._schedule
+      _keep = source._keep
+      _stack = source._stack
+      _maxFreeze = source._maxFreeze
+      _sealedCredentials = source._sealedCredentials
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._repository) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._keep) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._maxFreeze) }()
+        case 9: try { try decoder.decodeSingularBytesField(value: &_storage._sealedCredentials) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 3)
+      }
+      if !_storage._repository.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._repository, fieldNumber: 4)
+      }
+      try { if let v = _storage._schedule {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._keep.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._keep, fieldNumber: 6)
+      }
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 7)
+      }
+      try { if let v = _storage._maxFreeze {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if !_storage._sealedCredentials.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sealedCredentials, fieldNumber: 9)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupDestination, rhs: Warren_V1_BackupDestination) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._repository != rhs_storage._repository {return false}
+        if _storage._schedule != rhs_storage._schedule {return false}
+        if _storage._keep != rhs_storage._keep {return false}
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._maxFreeze != rhs_storage._maxFreeze {return false}
+        if _storage._sealedCredentials != rhs_storage._sealedCredentials {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupAccess: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupAccess"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}password\0\u{1}environment\0\u{3}ssh_key\0\u{3}known_hosts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.repository) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.password) }()
+      case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.environment) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.sshKey) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.knownHosts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.repository.isEmpty {
+      try visitor.visitSingularStringField(value: self.repository, fieldNumber: 1)
+    }
+    if !self.password.isEmpty {
+      try visitor.visitSingularStringField(value: self.password, fieldNumber: 2)
+    }
+    if !self.environment.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.environment, fieldNumber: 3)
+    }
+    if !self.sshKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.sshKey, fieldNumber: 4)
+    }
+    if !self.knownHosts.isEmpty {
+      try visitor.visitSingularStringField(value: self.knownHosts, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupAccess, rhs: Warren_V1_BackupAccess) -> Bool {
+    if lhs.repository != rhs.repository {return false}
+    if lhs.password != rhs.password {return false}
+    if lhs.environment != rhs.environment {return false}
+    if lhs.sshKey != rhs.sshKey {return false}
+    if lhs.knownHosts != rhs.knownHosts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupCredentials: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupCredentials"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}owner\0\u{3}node_password\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._owner) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nodePassword) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._owner {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.nodePassword.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodePassword, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupCredentials, rhs: Warren_V1_BackupCredentials) -> Bool {
+    if lhs._owner != rhs._owner {return false}
+    if lhs.nodePassword != rhs.nodePassword {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0")
+
+  fileprivate class _StorageClass {
+    var _meta: Warren_V1_Meta? = nil
+    var _destinationID: String = String()
+    var _subject: String = String()
+    var _attemptedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _running: Bool = false
+    var _error: String = String()
+    var _incomplete: Bool = false
+    var _failures: UInt32 = 0
+    var _succeededAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _snapshotID: String = String()
+    var _sizeBytes: Int64 = 0
+    var _frozenFor: SwiftProtobuf.Google_Protobuf_Duration? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _meta = source._meta
+      _destinationID = source._destinationID
+      _subject = source._subject
+      _attemptedAt = source._attemptedAt
+      _running = source._running
+      _error = source._error
+      _incomplete = source._incomplete
+      _failures = source._failures
+      _succeededAt = source._succeededAt
+      _snapshotID = source._snapshotID
+      _sizeBytes = source._sizeBytes
+      _frozenFor = source._frozenFor
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._destinationID) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._attemptedAt) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._running) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._error) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._incomplete) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._failures) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._succeededAt) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._snapshotID) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._frozenFor) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._destinationID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._destinationID, fieldNumber: 2)
+      }
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 3)
+      }
+      try { if let v = _storage._attemptedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._running != false {
+        try visitor.visitSingularBoolField(value: _storage._running, fieldNumber: 5)
+      }
+      if !_storage._error.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._error, fieldNumber: 6)
+      }
+      if _storage._incomplete != false {
+        try visitor.visitSingularBoolField(value: _storage._incomplete, fieldNumber: 7)
+      }
+      if _storage._failures != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._failures, fieldNumber: 8)
+      }
+      try { if let v = _storage._succeededAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if !_storage._snapshotID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._snapshotID, fieldNumber: 10)
+      }
+      if _storage._sizeBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._sizeBytes, fieldNumber: 11)
+      }
+      try { if let v = _storage._frozenFor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupRecord, rhs: Warren_V1_BackupRecord) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._destinationID != rhs_storage._destinationID {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._attemptedAt != rhs_storage._attemptedAt {return false}
+        if _storage._running != rhs_storage._running {return false}
+        if _storage._error != rhs_storage._error {return false}
+        if _storage._incomplete != rhs_storage._incomplete {return false}
+        if _storage._failures != rhs_storage._failures {return false}
+        if _storage._succeededAt != rhs_storage._succeededAt {return false}
+        if _storage._snapshotID != rhs_storage._snapshotID {return false}
+        if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
+        if _storage._frozenFor != rhs_storage._frozenFor {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -16873,7 +18012,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17103,6 +18242,32 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .alertReceiver(v)
         }
       }()
+      case 21: try {
+        var v: Warren_V1_BackupDestination?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .backupDestination(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .backupDestination(v)
+        }
+      }()
+      case 22: try {
+        var v: Warren_V1_BackupRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .backupRecord(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .backupRecord(v)
+        }
+      }()
       default: break
       }
     }
@@ -17185,6 +18350,14 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .alertReceiver(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
     }()
+    case .backupDestination?: try {
+      guard case .backupDestination(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
+    }()
+    case .backupRecord?: try {
+      guard case .backupRecord(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -17235,7 +18408,7 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0")
 
   fileprivate class _StorageClass {
     var _format: UInt32 = 0
@@ -17247,6 +18420,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     var _tokens: [Warren_V1_JoinToken] = []
     var _secrets: [Warren_V1_Secret] = []
     var _volumes: [Warren_V1_Volume] = []
+    var _backupDestinations: [Warren_V1_BackupDestination] = []
+    var _backupRecords: [Warren_V1_BackupRecord] = []
     var _requests: [Warren_V1_RequestRecord] = []
     var _secretValues: [Warren_V1_SecretValue] = []
     var _networks: [Warren_V1_Network] = []
@@ -17274,6 +18449,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       _tokens = source._tokens
       _secrets = source._secrets
       _volumes = source._volumes
+      _backupDestinations = source._backupDestinations
+      _backupRecords = source._backupRecords
       _requests = source._requests
       _secretValues = source._secretValues
       _networks = source._networks
@@ -17317,6 +18494,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._operations) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._images) }()
         case 18: try { try decoder.decodeRepeatedMessageField(value: &_storage._alertReceivers) }()
+        case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupDestinations) }()
+        case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupRecords) }()
         default: break
         }
       }
@@ -17380,6 +18559,12 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       if !_storage._alertReceivers.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._alertReceivers, fieldNumber: 18)
       }
+      if !_storage._backupDestinations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._backupDestinations, fieldNumber: 21)
+      }
+      if !_storage._backupRecords.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._backupRecords, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -17398,6 +18583,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         if _storage._tokens != rhs_storage._tokens {return false}
         if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._backupDestinations != rhs_storage._backupDestinations {return false}
+        if _storage._backupRecords != rhs_storage._backupRecords {return false}
         if _storage._requests != rhs_storage._requests {return false}
         if _storage._secretValues != rhs_storage._secretValues {return false}
         if _storage._networks != rhs_storage._networks {return false}
@@ -22729,6 +23916,611 @@ nonisolated extension Warren_V1_UndeleteVolumeResponse: SwiftProtobuf.Message, S
   package static func ==(lhs: Warren_V1_UndeleteVolumeResponse, rhs: Warren_V1_UndeleteVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
     if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UpdateVolumeRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}backup\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try { if let v = self._backup {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UpdateVolumeRequest, rhs: Warren_V1_UpdateVolumeRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs._backup != rhs._backup {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_UpdateVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UpdateVolumeResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_UpdateVolumeResponse, rhs: Warren_V1_UpdateVolumeResponse) -> Bool {
+    if lhs._volume != rhs._volume {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PutBackupDestinationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PutBackupDestinationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}request_id\0\u{1}update\0\u{1}access\0\u{1}schedule\0\u{3}time_zone\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.update) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._access) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._schedule) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._timeZone) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self._keep) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._stack) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    if self.update != false {
+      try visitor.visitSingularBoolField(value: self.update, fieldNumber: 3)
+    }
+    try { if let v = self._access {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._schedule {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._timeZone {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._keep {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._stack {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._maxFreeze {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PutBackupDestinationRequest, rhs: Warren_V1_PutBackupDestinationRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.update != rhs.update {return false}
+    if lhs._access != rhs._access {return false}
+    if lhs._schedule != rhs._schedule {return false}
+    if lhs._timeZone != rhs._timeZone {return false}
+    if lhs._keep != rhs._keep {return false}
+    if lhs._stack != rhs._stack {return false}
+    if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PutBackupDestinationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PutBackupDestinationResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{3}tried_nodes\0\u{1}notes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._status) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.triedNodes) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._status {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.triedNodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.triedNodes, fieldNumber: 2)
+    }
+    if !self.notes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PutBackupDestinationResponse, rhs: Warren_V1_PutBackupDestinationResponse) -> Bool {
+    if lhs._status != rhs._status {return false}
+    if lhs.triedNodes != rhs.triedNodes {return false}
+    if lhs.notes != rhs.notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteBackupDestinationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteBackupDestinationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteBackupDestinationRequest, rhs: Warren_V1_DeleteBackupDestinationRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteBackupDestinationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteBackupDestinationResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteBackupDestinationResponse, rhs: Warren_V1_DeleteBackupDestinationResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListBackupsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListBackupsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListBackupsRequest, rhs: Warren_V1_ListBackupsRequest) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListBackupsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListBackupsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destinations\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.destinations) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.destinations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.destinations, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListBackupsResponse, rhs: Warren_V1_ListBackupsResponse) -> Bool {
+    if lhs.destinations != rhs.destinations {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}next_run_at\0\u{1}entries\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._destination) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._nextRunAt) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._destination {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._nextRunAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.entries.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupStatus, rhs: Warren_V1_BackupStatus) -> Bool {
+    if lhs._destination != rhs._destination {return false}
+    if lhs._nextRunAt != rhs._nextRunAt {return false}
+    if lhs.entries != rhs.entries {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_BackupStatus.protoMessageName + ".Entry"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}method\0\u{1}state\0\u{1}reason\0\u{1}record\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.method) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.state) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 2)
+    }
+    if self.method != .unspecified {
+      try visitor.visitSingularEnumField(value: self.method, fieldNumber: 3)
+    }
+    if !self.state.isEmpty {
+      try visitor.visitSingularStringField(value: self.state, fieldNumber: 4)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 5)
+    }
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupStatus.Entry, rhs: Warren_V1_BackupStatus.Entry) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.method != rhs.method {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs._record != rhs._record {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupSelection: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupSelection"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}volume\0\u{1}stack\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.volume) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    if !self.volume.isEmpty {
+      try visitor.visitSingularStringField(value: self.volume, fieldNumber: 2)
+    }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupSelection, rhs: Warren_V1_BackupSelection) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs.volume != rhs.volume {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupSnapshot"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}destination\0\u{1}name\0\u{1}time\0\u{1}kind\0\u{3}cluster_id\0\u{1}stack\0\u{3}node_id\0\u{1}incomplete\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._time) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.incomplete) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 2)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 3)
+    }
+    try { if let v = self._time {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 5)
+    }
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 6)
+    }
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 7)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 8)
+    }
+    if self.incomplete != false {
+      try visitor.visitSingularBoolField(value: self.incomplete, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupSnapshot, rhs: Warren_V1_BackupSnapshot) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.destination != rhs.destination {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs._time != rhs._time {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.incomplete != rhs.incomplete {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.step) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.doneBytes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._result) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.step.isEmpty {
+      try visitor.visitSingularStringField(value: self.step, fieldNumber: 3)
+    }
+    if self.doneBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.doneBytes, fieldNumber: 4)
+    }
+    if self.totalBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.totalBytes, fieldNumber: 5)
+    }
+    try { if let v = self._result {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupProgress, rhs: Warren_V1_BackupProgress) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.doneBytes != rhs.doneBytes {return false}
+    if lhs.totalBytes != rhs.totalBytes {return false}
+    if lhs._result != rhs._result {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CheckBackupsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CheckBackupsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}read_data\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.readData) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    if self.readData != false {
+      try visitor.visitSingularBoolField(value: self.readData, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CheckBackupsRequest, rhs: Warren_V1_CheckBackupsRequest) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs.readData != rhs.readData {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -342,9 +342,91 @@ package nonisolated struct Warren_V1_AssignmentPart: Sendable {
 
   package var removedCatalog: [String] = []
 
+  package var updatedBackups: [Warren_V1_BackupPlan] = []
+
+  package var removedBackups: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+/// What one node backs up to one destination. Also its form, sealed, in the worker's journal.
+package nonisolated struct Warren_V1_BackupPlan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: Warren_V1_BackupDestination {
+    get {_destination ?? Warren_V1_BackupDestination()}
+    set {_destination = newValue}
+  }
+  /// Returns true if `destination` has been explicitly set.
+  package var hasDestination: Bool {self._destination != nil}
+  /// Clears the value of `destination`. Subsequent reads from it will return its default value.
+  package mutating func clearDestination() {self._destination = nil}
+
+  package var access: Warren_V1_BackupAccess {
+    get {_access ?? Warren_V1_BackupAccess()}
+    set {_access = newValue}
+  }
+  /// Returns true if `access` has been explicitly set.
+  package var hasAccess: Bool {self._access != nil}
+  /// Clears the value of `access`. Subsequent reads from it will return its default value.
+  package mutating func clearAccess() {self._access = nil}
+
+  package var clusterID: String = String()
+
+  /// changes when the cluster is restored
+  package var generation: String = String()
+
+  package var items: [Warren_V1_BackupPlan.Item] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Item: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var volume: Warren_V1_Volume {
+      get {_volume ?? Warren_V1_Volume()}
+      set {_volume = newValue}
+    }
+    /// Returns true if `volume` has been explicitly set.
+    package var hasVolume: Bool {self._volume != nil}
+    /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+    package mutating func clearVolume() {self._volume = nil}
+
+    package var policy: Warren_V1_BackupPolicy {
+      get {_policy ?? Warren_V1_BackupPolicy()}
+      set {_policy = newValue}
+    }
+    /// Returns true if `policy` has been explicitly set.
+    package var hasPolicy: Bool {self._policy != nil}
+    /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+    package mutating func clearPolicy() {self._policy = nil}
+
+    package var stack: String = String()
+
+    /// in which the command runs; empty = any writer
+    package var service: String = String()
+
+    /// the items of a group are copied at one moment
+    package var group: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _volume: Warren_V1_Volume? = nil
+    fileprivate var _policy: Warren_V1_BackupPolicy? = nil
+  }
+
+  package init() {}
+
+  fileprivate var _destination: Warren_V1_BackupDestination? = nil
+  fileprivate var _access: Warren_V1_BackupAccess? = nil
 }
 
 /// One object as the Docker API may show it, with all other fields left out. Also its form in the worker's journal.
@@ -902,6 +984,31 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .probePorts(newValue)}
   }
 
+  /// These need feature level 9.
+  package var probeRepository: Warren_V1_BackupAccess {
+    get {
+      if case .probeRepository(let v)? = request {return v}
+      return Warren_V1_BackupAccess()
+    }
+    set {request = .probeRepository(newValue)}
+  }
+
+  package var runBackup: Warren_V1_BackupPlan {
+    get {
+      if case .runBackup(let v)? = request {return v}
+      return Warren_V1_BackupPlan()
+    }
+    set {request = .runBackup(newValue)}
+  }
+
+  package var listBackupRecords: Warren_V1_ListBackupsRequest {
+    get {
+      if case .listBackupRecords(let v)? = request {return v}
+      return Warren_V1_ListBackupsRequest()
+    }
+    set {request = .listBackupRecords(newValue)}
+  }
+
   /// These need feature level 8. Their task is an id.
   package var copyFrom: Warren_V1_CopyFromTaskRequest {
     get {
@@ -976,6 +1083,10 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case setSyncBase(Warren_V1_FileSync)
     /// needs feature level 7
     case probePorts(Warren_V1_PortProbes)
+    /// These need feature level 9.
+    case probeRepository(Warren_V1_BackupAccess)
+    case runBackup(Warren_V1_BackupPlan)
+    case listBackupRecords(Warren_V1_ListBackupsRequest)
     /// These need feature level 8. Their task is an id.
     case copyFrom(Warren_V1_CopyFromTaskRequest)
     /// the archive is the input
@@ -1296,6 +1407,22 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .checksum(newValue)}
   }
 
+  package var backupProgress: Warren_V1_BackupProgress {
+    get {
+      if case .backupProgress(let v)? = output {return v}
+      return Warren_V1_BackupProgress()
+    }
+    set {output = .backupProgress(newValue)}
+  }
+
+  package var backupRecord: Warren_V1_BackupRecord {
+    get {
+      if case .backupRecord(let v)? = output {return v}
+      return Warren_V1_BackupRecord()
+    }
+    set {output = .backupRecord(newValue)}
+  }
+
   package var synced: Warren_V1_FileSyncReport {
     get {
       if case .synced(let v)? = output {return v}
@@ -1377,6 +1504,8 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     /// after the archive of a volume
     case exported(Warren_V1_ExportConsistency)
     case checksum(String)
+    case backupProgress(Warren_V1_BackupProgress)
+    case backupRecord(Warren_V1_BackupRecord)
     case synced(Warren_V1_FileSyncReport)
     /// absent if there is none
     case syncBase(Warren_V1_FileTree)
@@ -1826,7 +1955,7 @@ nonisolated extension Warren_V1_SessionOpened: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AssignmentPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0\u{4}\u{b}updated_backups\0\u{3}removed_backups\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1844,6 +1973,8 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.removedNetwork) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.updatedCatalog) }()
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.removedCatalog) }()
+      case 21: try { try decoder.decodeRepeatedMessageField(value: &self.updatedBackups) }()
+      case 22: try { try decoder.decodeRepeatedStringField(value: &self.removedBackups) }()
       default: break
       }
     }
@@ -1880,6 +2011,12 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if !self.removedCatalog.isEmpty {
       try visitor.visitRepeatedStringField(value: self.removedCatalog, fieldNumber: 10)
     }
+    if !self.updatedBackups.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.updatedBackups, fieldNumber: 21)
+    }
+    if !self.removedBackups.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removedBackups, fieldNumber: 22)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1894,6 +2031,116 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if lhs.removedNetwork != rhs.removedNetwork {return false}
     if lhs.updatedCatalog != rhs.updatedCatalog {return false}
     if lhs.removedCatalog != rhs.removedCatalog {return false}
+    if lhs.updatedBackups != rhs.updatedBackups {return false}
+    if lhs.removedBackups != rhs.removedBackups {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupPlan"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}access\0\u{3}cluster_id\0\u{1}generation\0\u{1}items\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._destination) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._access) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.generation) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._destination {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._access {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 3)
+    }
+    if !self.generation.isEmpty {
+      try visitor.visitSingularStringField(value: self.generation, fieldNumber: 4)
+    }
+    if !self.items.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupPlan, rhs: Warren_V1_BackupPlan) -> Bool {
+    if lhs._destination != rhs._destination {return false}
+    if lhs._access != rhs._access {return false}
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.items != rhs.items {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_BackupPlan.protoMessageName + ".Item"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}policy\0\u{1}stack\0\u{1}service\0\u{1}group\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.group) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 3)
+    }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 4)
+    }
+    if !self.group.isEmpty {
+      try visitor.visitSingularStringField(value: self.group, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupPlan.Item, rhs: Warren_V1_BackupPlan.Item) -> Bool {
+    if lhs._volume != rhs._volume {return false}
+    if lhs._policy != rhs._policy {return false}
+    if lhs.stack != rhs.stack {return false}
+    if lhs.service != rhs.service {return false}
+    if lhs.group != rhs.group {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2552,7 +2799,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{1b}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2900,6 +3147,45 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .signal(v)
         }
       }()
+      case 80: try {
+        var v: Warren_V1_BackupAccess?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .probeRepository(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .probeRepository(v)
+        }
+      }()
+      case 81: try {
+        var v: Warren_V1_BackupPlan?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .runBackup(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .runBackup(v)
+        }
+      }()
+      case 82: try {
+        var v: Warren_V1_ListBackupsRequest?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .listBackupRecords(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .listBackupRecords(v)
+        }
+      }()
       default: break
       }
     }
@@ -3023,6 +3309,18 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .signal?: try {
       guard case .signal(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
+    }()
+    case .probeRepository?: try {
+      guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+    }()
+    case .runBackup?: try {
+      guard case .runBackup(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
+    }()
+    case .listBackupRecords?: try {
+      guard case .listBackupRecords(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
     }()
     default: break
     }
@@ -3358,7 +3656,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{4}\u{1e}backup_progress\0\u{3}backup_record\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3609,6 +3907,32 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .processes(v)
         }
       }()
+      case 80: try {
+        var v: Warren_V1_BackupProgress?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .backupProgress(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .backupProgress(v)
+        }
+      }()
+      case 81: try {
+        var v: Warren_V1_BackupRecord?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .backupRecord(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .backupRecord(v)
+        }
+      }()
       default: break
       }
     }
@@ -3703,6 +4027,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .processes?: try {
       guard case .processes(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+    }()
+    case .backupProgress?: try {
+      guard case .backupProgress(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+    }()
+    case .backupRecord?: try {
+      guard case .backupRecord(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
     }()
     case nil: break
     }

@@ -13,14 +13,14 @@ extension Journal {
   func save(network changes: Changes<NetworkRecord>) async throws { try await save(changes, in: "network", \.wire) }
   func save(catalog changes: Changes<CatalogRecord>) async throws { try await save(changes, in: "catalog", \.wire) }
 
-  private func messages<Body: Message>(in table: String) async throws -> [Body] {
+  func messages<Body: Message>(in table: String) async throws -> [Body] {
     try await database.read { try Data.fetchAll($0, sql: "SELECT body FROM \(table)") }.compactMap { try? Body(serializedBytes: $0) }
   }
 
   /// Stores all of the changes or none.
-  private func save<Record>(_ changes: Changes<Record>, in table: String, _ body: (Record) -> some Message) async throws where Record.ID == String {
-    let rows = try changes.updated.map { (id: $0.id, body: try body($0).serializedData()) }
-    try await database.write { [removed = changes.removed] database in
+  func save<Record>(_ changes: Changes<Record>, in table: String, _ body: (Record) -> some Message) async throws {
+    let rows = try changes.updated.map { (id: "\($0.id)", body: try body($0).serializedData()) }
+    try await database.write { [removed = changes.removed.map { "\($0)" }] database in
       for id in removed { try database.execute(sql: "DELETE FROM \(table) WHERE id = ?", arguments: [id]) }
       let insert = try database.cachedStatement(sql: "INSERT OR REPLACE INTO \(table) VALUES (?, ?)")
       for row in rows { try insert.execute(arguments: [row.id, row.body]) }

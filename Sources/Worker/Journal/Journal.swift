@@ -56,6 +56,10 @@ package final class Journal: Sendable {
     migrator.registerMigration("6") { database in
       try database.execute(sql: "CREATE TABLE catalog (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
     }
+    migrator.registerMigration("7") { database in
+      try database.execute(sql: "CREATE TABLE backup_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
+      try database.execute(sql: "CREATE TABLE backup_record (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
+    }
     return migrator
   }
 

@@ -9,6 +9,7 @@ struct JournaledState: Sendable {
   private let secrets: JournalTable<NodeSecret>
   private let network: JournalTable<NetworkRecord>
   private let catalog: JournalTable<CatalogRecord>
+  private let backups: JournalTable<BackupPlan>
   private let clock: any Clock<Duration>
   private let logger: Logger
   private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -38,6 +39,9 @@ struct JournaledState: Sendable {
         return (records, [])
       },
       write: { try await journal.save(catalog: $0) })
+    backups = JournalTable(
+      "backups", logger: logger, read: { try await journal.backupPlans() },
+      write: { try await journal.save(backupPlans: $0) })
   }
 
   /// The journal's contents. Not marked complete: the journal may have been lost, so absence proves nothing.
@@ -49,6 +53,7 @@ struct JournaledState: Sendable {
     state.secrets.updated = secrets
     state.network.updated = try await journal.networkRecords()
     state.catalog.updated = try await journal.catalogRecords()
+    state.backups.updated = try await journal.backupPlans().records
     state.tasks.updated = try await journal.load().map(\.task)
     return state
   }
@@ -72,7 +77,8 @@ struct JournaledState: Sendable {
     let hasSecrets = await secrets.save(storable, isComplete: assignment.isComplete)
     let hasNetwork = await network.save(assignment.network, isComplete: assignment.isComplete)
     let hasCatalog = await catalog.save(assignment.catalog, isComplete: assignment.isComplete)
-    return hasSecrets && hasNetwork && hasCatalog
+    let hasBackups = await backups.save(assignment.backups, isComplete: assignment.isComplete)
+    return hasSecrets && hasNetwork && hasCatalog && hasBackups
   }
 }
 

@@ -12,11 +12,12 @@ package struct ReconcilerList: NodeReconciler {
   /// - Parameter parallelCreations: more than a few only compete for disk and processor.
   package init(
     secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, copies: DataCopier? = nil,
+    backups: BackupReconciler? = nil,
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
     parallelCreations: Int = 8
   ) {
     // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
-    let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, copies, catalog, ownPorts]
+    let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, copies, backups, catalog, ownPorts]
     self.init(waiting.compactMap(\.self) + [CreationLimit(parallelCreations), network])
   }
 

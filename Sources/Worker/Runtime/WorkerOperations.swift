@@ -9,12 +9,14 @@ package struct WorkerOperations: NodeOperations {
   private let volumes: VolumeMounter
   private let paths: PathGuard
   private let copies: DataCopier
+  package let backups: (any BackupOperations)?
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let now: @Sendable () -> Timestamp
 
   package init(
-    agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier, cluster: ClusterRouting?,
+    agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier,
+    backups: BackupReconciler? = nil, cluster: ClusterRouting?,
     prober: PortProber? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
@@ -23,6 +25,7 @@ package struct WorkerOperations: NodeOperations {
     self.volumes = volumes.mounter
     paths = volumes.paths
     self.copies = copies
+    self.backups = backups
     self.cluster = cluster
     self.prober = prober
   }

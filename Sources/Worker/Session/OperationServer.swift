@@ -78,6 +78,17 @@ struct OperationServer: Sendable {
     case .signal(let request):
       try await started(writer)
       try await operations.send(signal: request.signal, to: TaskID(request.task))
+    case .probeRepository(let access):
+      try await started(writer)
+      try await backups().probeRepository(BackupAccess(wire: access))
+    case .runBackup(let plan):
+      let steps = try await backups().runBackup(try BackupPlan(wire: plan))
+      try await started(writer)
+      for try await step in steps { try await writer.write(.with { $0.backupProgress = step.wire(at: "") }) }
+    case .listBackupRecords:
+      try await started(writer)
+      let records = try await backups().backupRecords()
+      for record in records { try await writer.write(.with { $0.backupRecord = record.wire }) }
     case .listImages:
       try await started(writer)
       try await write(try await operations.listImages(), writer)
@@ -167,6 +178,11 @@ struct OperationServer: Sendable {
     case nil:
       throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
     }
+  }
+
+  private func backups() throws -> any BackupOperations {
+    if let backups = operations?.backups { return backups }
+    throw WarrenError(.unimplemented, "node \(node) makes no backups; upgrade Warren there")
   }
 
   private func started(_ writer: Writer) async throws { try await writer.write(.with { $0.started = true }) }

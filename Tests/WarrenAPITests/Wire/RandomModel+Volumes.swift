@@ -28,6 +28,8 @@ extension RandomModel {
     value.transfer = optional { .init(action: $0.text(), dataID: $0.text(), term: $0.uint64()) }
     value.hold = pick([nil, .lost, .switching])
     value.bindings = uint64()
+    value.backup = optional { $0.backupPolicy() }
+    value.inheritedBackup = optional { $0.backupPolicy() }
     value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
     value.usedAt = optional { $0.time() }
     value.path = text()

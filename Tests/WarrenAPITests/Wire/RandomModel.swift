@@ -213,6 +213,7 @@ extension RandomModel {
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
+    spec.backups[text()] = optional { $0.backupPolicy() }
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()

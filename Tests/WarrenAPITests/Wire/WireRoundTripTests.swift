@@ -22,6 +22,9 @@ struct WireRoundTripTests {
     WireKind({ $0.alertReceiver() }, wire: { $0.wire }, model: { try AlertReceiver(wire: $0) }),
     WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
     WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
+    WireKind({ $0.backupDestination() }, wire: { $0.wire }, model: { BackupDestination(wire: $0) }),
+    WireKind({ $0.backupRecord() }, wire: { $0.wire }, model: { BackupRecord(wire: $0) }),
+    WireKind({ $0.backupPlan() }, wire: { $0.wire }, model: { try BackupPlan(wire: $0) }),
     WireKind({ $0.operation() }, wire: { $0.wire }, model: { try ClusterOperation(wire: $0) }),
 
     WireKind({ $0.nodeSecret() }, wire: { $0.wire }, model: { try NodeSecret(wire: $0) }),
@@ -45,6 +48,7 @@ struct WireRoundTripTests {
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
+    "Volume.last_backup_at",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "Volume.deleted_at", "Volume.empty",
     // It holds only what a node keeps of a volume. The round trip still compares that.
@@ -100,6 +104,7 @@ struct WireRoundTripTests {
       assignment.secrets = Changes(updated: (0..<random.int(0...3)).map { _ in random.nodeSecret() }, removed: random.texts().map { .init($0) })
       assignment.network = Changes(updated: random.list { $0.networkRecord() }, removed: random.texts())
       assignment.catalog = Changes(updated: random.list { $0.catalogRecord() }, removed: random.texts())
+      assignment.backups = Changes(updated: random.list { $0.backupPlan() }, removed: random.texts())
       let limit = random.pick([1, 200, 2000, 1 << 20])
       let parts = try assignment.wire(partBytes: limit)
       #expect(parts.count <= 1 || limit < 1 << 20)

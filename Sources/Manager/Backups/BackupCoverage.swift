@@ -1,0 +1,108 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Which volumes and paths are backed up, how, and which of them together. A pure function of the store.
+struct BackupCoverage {
+  struct Entry {
+    var item: BackupPlan.Item
+    /// The stacks that own or use it.
+    var stacks: Set<String>
+    /// What `ClusterVolume.inheritedBackup` should be.
+    var inherited: BackupPolicy?
+    /// Why it is not backed up.
+    var exclusion: String?
+
+    func isIn(stack: String) -> Bool { stack.isEmpty || stacks.contains(stack) }
+  }
+
+  /// One mount of a volume by a service.
+  private struct Use {
+    var service: String
+    var writes: Bool
+    var ofMount: BackupPolicy?
+    var ofService: BackupPolicy?
+  }
+
+  /// Sorted by name. Volumes that have never had data are left out.
+  private(set) var entries: [Entry] = []
+
+  /// - Parameter node: only what is on this node; nil for all.
+  init(_ view: StoreView, on node: NodeID? = nil) {
+    let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
+    let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
+    entries = volumes.sorted { $0.backupName < $1.backupName }.map { Self.entry(of: $0, uses[$0.id] ?? []) }
+    joinGroups(uses)
+  }
+
+  func covered(by destination: BackupDestination) -> [Entry] {
+    entries.filter { $0.exclusion == nil && $0.isIn(stack: destination.stack) }
+  }
+
+  private static func uses(by tasks: [ClusterTask], in view: StoreView) -> [VolumeID: [Use]] {
+    var uses: [VolumeID: [Use]] = [:]
+    for task in tasks.sorted(by: { ($0.serviceName, $0.id) < ($1.serviceName, $1.id) }) where !task.isOneOff {
+      // An ended task counts too: a job has no other between its runs.
+      guard let service = view.service(task.serviceID),
+        task.revision == service.revision || !task.status.state.isTerminal
+      else { continue }
+      for binding in task.allVolumes(imageVolumes: task.status.anonymousVolumes) + task.paths {
+        let use = Use(
+          service: service.spec.name, writes: task.spec.container.mount(at: binding.target)?.readOnly != true,
+          ofMount: service.spec.backups[binding.target.normalisedPath],
+          ofService: service.spec.backups[BackupPolicy.everyTarget])
+        if use.writes || use.ofMount != nil { uses[binding.volumeID, default: []].append(use) }
+      }
+    }
+    return uses
+  }
+
+  /// A mount's policy overrides a service's. Among services the safest wins, so a sidecar cannot opt a database out.
+  private static func deciding(_ uses: [Use]) -> Use? {
+    let order: [BackupPolicy.Method?] = [.command, .copy, nil, .live, .off]
+    let rank = { (use: Use) in
+      (
+        use.ofMount == nil ? 1 : 0, order.firstIndex(of: (use.ofMount ?? use.ofService)?.method) ?? 0,
+        use.writes ? 0 : 1
+      )
+    }
+    return uses.min { rank($0) < rank($1) }
+  }
+
+  private static func entry(of volume: ClusterVolume, _ uses: [Use]) -> Entry {
+    let use = deciding(uses)
+    let inherited = use == nil ? volume.inheritedBackup : use?.ofMount ?? use?.ofService
+    let policy = volume.backup ?? inherited
+    let owners = [volume.labels[ServiceSpec.stackLabel], volume.origin?.project].compactMap(\.self)
+    let stacks = (owners + volume.lastUsers.reversed().map(\.stack)).filter { !$0.isEmpty }
+    var item = BackupPlan.Item(volume, policy: policy ?? BackupPolicy(.copy))
+    item.stack = stacks.first ?? ""
+    item.group = volume.id.rawValue
+    if volume.backup == nil, policy?.method == .command { item.service = use?.service ?? "" }
+    return Entry(item: item, stacks: Set(stacks), inherited: inherited, exclusion: exclusion(of: volume, policy))
+  }
+
+  private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?) -> String? {
+    if policy?.method == .off { return "it has opted out" }
+    if let obstacle = volume.obstacleToBackups { return obstacle }
+    if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
+    guard volume.isPath, volume.origin == nil, policy == nil else { return nil }
+    return "it is an absolute path; cover it with 'warren volume update \(volume.backupName) --backup'"
+  }
+
+  /// What one service writes to on one node is one group. Groups that share a volume are joined.
+  private mutating func joinGroups(_ uses: [VolumeID: [Use]]) {
+    var first: [String: Int] = [:]
+    for index in entries.indices where entries[index].exclusion == nil && entries[index].item.policy.method == .copy {
+      let volume = entries[index].item.volume
+      for use in uses[volume.id] ?? [] where use.writes {
+        let key = "\(volume.nodeID ?? "")/\(use.service)"
+        first[key] = first[key] ?? index
+        let old = entries[index].item.group
+        let new = entries[first[key] ?? index].item.group
+        if old == new { continue }
+        for member in 0...index where entries[member].item.group == old { entries[member].item.group = new }
+      }
+    }
+  }
+}

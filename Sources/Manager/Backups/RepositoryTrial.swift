@@ -1,0 +1,66 @@
+package import ClusterModel
+import ClusterStore
+import Foundation
+import Restic
+
+/// Creates or opens a destination's repositories, and tries them from every connected node.
+///
+/// Only this creates a repository. So a disk that is not mounted fails a backup, and does not get a second repository.
+package struct RepositoryTrial: Sendable {
+  package let credentials: BackupCredentials
+  package private(set) var nodes: [NodeID] = []
+  package private(set) var notes: [String] = []
+
+  /// - Parameter given: a stored destination keeps what this leaves empty.
+  package init(_ given: BackupAccess, for destination: BackupDestination, _ context: BackupContext) async throws {
+    var access = given
+    access.repository = destination.repository
+    if let old = try? context.sealer.access(to: destination).owner {
+      if access.password.isEmpty { access.password = old.password }
+      if access.environment.isEmpty { access.environment = old.environment }
+      if access.sshKey.isEmpty { access.sshKey = old.sshKey }
+      if access.knownHosts.isEmpty { access.knownHosts = old.knownHosts }
+    }
+    try access.validate()
+    do {
+      let password = try await Restic.prepare(access, creating: destination.sealedCredentials.isEmpty)
+      credentials = BackupCredentials(owner: access, nodePassword: password)
+    } catch let error as WarrenError {
+      throw WarrenError(error.code, "on \(context.node): \(error)")
+    }
+    try await tryNodes(context)
+    let device = { (path: String) in (try? FileManager.default.attributesOfItem(atPath: "\(path)/."))?[.systemNumber] }
+    if access.repository.hasPrefix("/"), device(access.repository) as? UInt == device(context.dataDirectory) as? UInt {
+      notes.append(
+        "\(access.repository) is on the same file system as the data of \(context.node); is its disk mounted?")
+    }
+  }
+
+  private mutating func tryNodes(_ context: BackupContext) async throws {
+    var reached: [NodeID: any BackupOperations] = [:]
+    for node in context.store.view.nodes.sorted(by: { $0.id < $1.id }) where node.id != context.node {
+      guard node.roles.contains(.worker) else {
+        notes.append("not tried: manager \(node.id) runs no worker; it needs restic and the repository when it leads")
+        continue
+      }
+      do { reached[node.id] = try context.operations(on: node.id) } catch { notes.append("not tried: \(error)") }
+    }
+    nodes = (reached.keys + [context.node]).sorted()
+    let access = credentials.node
+    let failures = await withTaskGroup(of: String?.self) { group in
+      for (node, operations) in reached {
+        group.addTask {
+          do { try await operations.probeRepository(access) } catch { return "on \(node): \(error)" }
+          return nil
+        }
+      }
+      var failures: [String] = []
+      for await case let failure? in group { failures.append(failure) }
+      return failures.sorted()
+    }
+    guard let first = failures.first else { return }
+    let advice = access.repository.hasPrefix("/") ? "; every node must mount the same directory, or use SFTP or S3" : ""
+    throw WarrenError(
+      .failedPrecondition, "\(failures.count) of \(nodes.count) nodes cannot use the repository; \(first)\(advice)")
+  }
+}

@@ -1,0 +1,64 @@
+package import ClusterModel
+package import ClusterStore
+
+extension StoreTransaction {
+  /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes the others.
+  /// It also notes in each volume the policy that its services give it.
+  mutating func alignBackups() throws {
+    let isUsed =
+      !view.backupDestinations.isEmpty || !view.backupRecords.isEmpty
+      || view.services.contains { !$0.spec.backups.isEmpty } || view.volumes.contains { $0.inheritedBackup != nil }
+    guard isUsed else { return }
+    let coverage = BackupCoverage(view)
+    for entry in coverage.entries where entry.inherited != entry.item.volume.inheritedBackup {
+      var volume = entry.item.volume
+      volume.inheritedBackup = entry.inherited
+      try put(volume)
+    }
+    let wanted = view.backupDestinations.flatMap { destination in
+      let volumes = coverage.covered(by: destination).map(\.item.volume.id.rawValue)
+      let others = [BackupRecord.state, BackupRecord.pruning, BackupRecord.check]
+      return (volumes + others).map { BackupRecord($0, at: destination.id) }
+    }
+    let ids = Set(wanted.map(\.id))
+    for record in view.backupRecords where !ids.contains(record.id) { try remove(record) }
+    for record in wanted where view.backupRecords[record.id] == nil { try put(record) }
+  }
+
+  /// Stores the outcome of an attempt. A node that knows of no success, as after a move, does not erase the last one.
+  mutating func report(_ reported: BackupRecord) throws {
+    guard let stored = view.backupRecords[reported.id] else { return }
+    var record = stored
+    record.attemptedAt = reported.attemptedAt
+    record.isRunning = reported.isRunning
+    record.error = reported.error.clipped(toBytes: 2048)
+    record.isIncomplete = reported.isIncomplete
+    record.failures = reported.failures
+    if reported.succeededAt != nil {
+      record.succeededAt = reported.succeededAt
+      record.snapshotID = reported.snapshotID.clipped(toBytes: 64)
+      record.sizeBytes = reported.sizeBytes
+      record.frozenFor = reported.frozenFor
+    }
+    if record != stored { try put(record) }
+  }
+
+  package mutating func store(_ destination: BackupDestination) throws {
+    try destination.validate(in: view)
+    try put(destination)
+    try alignBackups()
+  }
+
+  /// - Parameter policy: nil for what its services say, or the default.
+  package mutating func setBackupPolicy(_ policy: BackupPolicy?, of name: String) throws -> VolumeID {
+    var volume = try view.findVolume(name)
+    try policy?.validate()
+    if let policy, policy.method != .off, let obstacle = volume.obstacleToBackups {
+      throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot be backed up; \(obstacle)")
+    }
+    if volume.backup == policy { return volume.id }
+    volume.backup = policy
+    try put(volume)
+    return volume.id
+  }
+}

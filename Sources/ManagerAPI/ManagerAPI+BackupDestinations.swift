@@ -1,0 +1,114 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func putBackupDestination(
+    request: Warren_V1_PutBackupDestinationRequest, context: ServerContext
+  ) async throws -> Warren_V1_PutBackupDestinationResponse {
+    let method = "PutBackupDestination"
+    var response = Warren_V1_PutBackupDestinationResponse()
+    if try await store.update({ try $0.outcome(of: method, requestID: request.requestID) == nil }) {
+      let draft = try BackupDestination(request, in: store.view)
+      let trial: RepositoryTrial? = try await context.whileConnected {
+        if request.update, !request.hasAccess { return nil }
+        return try await RepositoryTrial(BackupAccess(wire: request.access), for: draft, try backupContext())
+      }
+      try await store.update { transaction in
+        if try transaction.outcome(of: method, requestID: request.requestID) != nil { return }
+        var destination = try BackupDestination(request, in: transaction.view)
+        if let trial { destination.sealedCredentials = try sealer.seal(trial.credentials, in: transaction.view) }
+        try transaction.store(destination)
+        try transaction.remember(method, requestID: request.requestID, object: destination.id.rawValue)
+      }
+      response.triedNodes = trial?.nodes.map(\.rawValue) ?? []
+      response.notes = trial?.notes ?? []
+    }
+    let view = store.view
+    response.status = BackupStatus(of: try view.findBackupDestination(request.name), in: view, now: store.now()).wire
+    return response
+  }
+
+  package func deleteBackupDestination(
+    request: Warren_V1_DeleteBackupDestinationRequest, context: ServerContext
+  ) async throws -> Warren_V1_DeleteBackupDestinationResponse {
+    try await store.update { transaction in
+      if try transaction.outcome(of: "DeleteBackupDestination", requestID: request.requestID) != nil { return }
+      let destination = try transaction.view.findBackupDestination(request.name)
+      try transaction.remove(destination)
+      try transaction.remember("DeleteBackupDestination", requestID: request.requestID, object: destination.id.rawValue)
+    }
+    return .init()
+  }
+
+  package func listBackups(
+    request: Warren_V1_ListBackupsRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListBackupsResponse {
+    let view = try await currentView()
+    let all = view.backupDestinations.sorted { $0.name < $1.name }
+    return .with { $0.destinations = all.map { BackupStatus(of: $0, in: view, now: store.now()).wire } }
+  }
+
+  package func listBackupSnapshots(
+    request: Warren_V1_BackupSelection, response: RPCWriter<Warren_V1_BackupSnapshot>, context: ServerContext
+  ) async throws {
+    let destinations = try await currentView().findBackupDestinations(request.destination)
+    // The volume may have been deleted.
+    let name = request.volume.isEmpty ? "" : try store.view.volumeIfAny(request.volume)?.backupName ?? request.volume
+    try await context.whileConnected {
+      for destination in destinations {
+        for snapshot in try await BackupRepository(destination, try backupContext()).snapshots() {
+          guard ["", snapshot.name].contains(name), ["", snapshot.stack].contains(request.stack) else { continue }
+          try await response.write(snapshot.wire(at: destination.name))
+        }
+      }
+    }
+  }
+
+  package func runBackup(
+    request: Warren_V1_BackupSelection, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
+  ) async throws {
+    let runs = try BackupRun.select(
+      destination: request.destination, volume: request.volume, stack: request.stack, in: try await currentView())
+    try await context.whileConnected {
+      for run in runs {
+        try await run.perform(try backupContext()) { try await response.write($0.wire(at: run.destination.name)) }
+      }
+    }
+  }
+
+  package func checkBackups(
+    request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
+  ) async throws {
+    let destinations = try await currentView().findBackupDestinations(request.destination)
+    try await context.whileConnected {
+      for destination in destinations {
+        var progress = BackupProgress(destination.repository, step: "checking")
+        try await response.write(progress.wire(at: destination.name))
+        let repository = BackupRepository(destination, try backupContext())
+        progress.result = try await repository.check(readingData: request.readData)
+        progress.step = "checked"
+        try await response.write(progress.wire(at: destination.name))
+      }
+    }
+  }
+
+  package func updateVolume(
+    request: Warren_V1_UpdateVolumeRequest, context: ServerContext
+  ) async throws -> Warren_V1_UpdateVolumeResponse {
+    let policy = request.backup.method == .unspecified ? nil : try BackupPolicy(wire: request.backup)
+    let id = try await store.update {
+      request.hasBackup ? try $0.setBackupPolicy(policy, of: request.id) : try $0.view.findVolume(request.id).id
+    }
+    return try .with { $0.volume = try answer(id) }
+  }
+
+  private func backupContext() throws(WarrenError) -> BackupContext {
+    if let backups { return backups }
+    throw WarrenError(.failedPrecondition, "this manager was started without backups; ask another manager")
+  }
+}

@@ -1,0 +1,20 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  package func backups(_ options: CallOptions) async throws -> [Warren_V1_BackupStatus] {
+    try await call(needing: .safeguards) { try await $0.listBackups(.init(), options: options) }.destinations
+  }
+
+  package func put(
+    _ request: Warren_V1_PutBackupDestinationRequest, _ options: CallOptions
+  ) async throws -> Warren_V1_PutBackupDestinationResponse {
+    var request = request
+    request.requestID = RequestRecord.ID.random().rawValue
+    var options = options
+    // The manager runs restic several times, which may take longer than a unary call may by default.
+    options.timeout = options.timeout ?? .seconds(600)
+    return try await call(needing: .safeguards) { try await $0.putBackupDestination(request, options: options) }
+  }
+}

@@ -1,0 +1,135 @@
+import ClusterModel
+import Foundation
+import Orchestration
+import Restic
+
+/// One pass over a plan. Each item ends with a result in the ledger.
+struct BackupJob: Sendable {
+  private typealias Item = BackupPlan.Item
+
+  /// A command that hangs must not stop the node's other backups for good.
+  private static let dumpTimeout = Duration.seconds(12 * 3600)
+
+  let plan: BackupPlan
+  let restic: Restic
+  let copies: any DataCopying
+  let ledger: BackupLedger
+  let now: @Sendable () -> Timestamp
+  let progress: @Sendable (BackupProgress) -> Void
+
+  func run() async {
+    let start = now()
+    for item in plan.items {
+      await ledger.update(plan.blankRecord(of: item)) {
+        $0.attemptedAt = start
+        $0.isRunning = true
+      }
+    }
+    report("opening the repository", of: plan.items)
+    // Nothing is frozen for a backup that cannot be stored.
+    do { try await restic.probe() } catch { return await fail(plan.items, error) }
+    for group in plan.groups {
+      do { try await save(group) } catch { await fail(group, error) }
+    }
+  }
+
+  /// Only copies come in groups of several.
+  private func save(_ group: [Item]) async throws {
+    try Task.checkCancellation()
+    if let busy = group.first(where: \.isInTransit) {
+      throw WarrenError(.conflict, "volume \(busy.volume.name) is being moved or replaced; try again afterwards")
+    }
+    guard let item = group.first else { return }
+    switch item.policy.method {
+    case .off, .copy: try await copy(group)
+    case .live: try await copies.withLiveData(of: item.data) { await upload($0, of: item, as: snapshot(.live, now())) }
+    case .command: try await dump(item)
+    }
+  }
+
+  private func copy(_ group: [Item]) async throws {
+    report("copying", of: group)
+    try await copies.withCopy(of: group.map(\.data), maxFreeze: plan.destination.maxFreeze) { copy in
+      var shared = snapshot(.copy, copy.takenAt)
+      shared.members = group.count
+      for item in group {
+        guard let path = copy.paths[item.volume.dataID] else {
+          throw WarrenError(.internalError, "\(item.volume.name) was not copied; this is a bug in warren; report it")
+        }
+        await upload(path, of: item, as: shared, frozenFor: copy.frozenFor)
+      }
+    }
+  }
+
+  private func dump(_ item: Item) async throws {
+    report("running its command", of: [item])
+    let shared = snapshot(.dump, now())
+    let service = item.service.isEmpty ? nil : item.service
+    do {
+      try await withDeadline(Self.dumpTimeout) {
+        try await copies.withDump(of: item.data, command: item.policy.command, service: service) {
+          await upload($0, of: item, as: shared)
+        }
+      }
+    } catch let error as WarrenError where error.code == .notFound {
+      // No task runs, so the files are at rest.
+      try await copy([item])
+    } catch is DeadlineExceeded {
+      throw WarrenError(.deadlineExceeded, "the backup command did not end within 12 hours; try it with 'service exec'")
+    }
+  }
+
+  /// What the snapshots of one moment have in common.
+  private func snapshot(_ kind: BackupSnapshot.Kind, _ time: Timestamp) -> BackupSnapshot {
+    var snapshot = BackupSnapshot(name: "", kind: kind, cluster: plan.cluster, time: time)
+    snapshot.generation = plan.generation
+    snapshot.moment = Identifier<BackupSnapshot>.random().rawValue
+    return snapshot
+  }
+
+  private func upload(_ path: String, of item: Item, as shared: BackupSnapshot, frozenFor: Duration = .zero) async {
+    let name = item.volume.backupName
+    var snapshot = shared
+    snapshot.name = name
+    snapshot.volume = item.volume
+    snapshot.stack = item.stack
+    snapshot.isEmpty =
+      (try? FileManager.default.contentsOfDirectory(atPath: path).isEmpty)
+      ?? ((try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? UInt64 == 0)
+    report("uploading", of: [item])
+    do {
+      let saved = try await restic.backUp(path, as: snapshot) { done, total in
+        var step = BackupProgress(name, step: "uploading")
+        step.doneBytes = done
+        step.totalBytes = total
+        progress(step)
+      }
+      let record = await ledger.update(plan.blankRecord(of: item)) {
+        $0.succeed(at: shared.time)
+        $0.snapshotID = saved.id
+        $0.sizeBytes = saved.sizeBytes
+        $0.frozenFor = frozenFor
+      }
+      progress(BackupProgress(name, result: record))
+    } catch {
+      await fail([item], error)
+    }
+  }
+
+  private func fail(_ items: [Item], _ error: any Error) async {
+    let incomplete = error as? Restic.Incomplete
+    let reason = error is CancellationError ? BackupLedger.interruption : incomplete?.message ?? "\(error)"
+    for item in items {
+      let record = await ledger.update(plan.blankRecord(of: item)) { $0.fail(reason, isIncomplete: incomplete != nil) }
+      progress(BackupProgress(item.volume.backupName, result: record))
+    }
+  }
+
+  private func report(_ step: String, of items: [Item]) {
+    for item in items { progress(BackupProgress(item.volume.backupName, step: step)) }
+  }
+}
+
+extension BackupPlan.Item {
+  fileprivate var data: CopiedData { CopiedData(dataID: volume.dataID, name: volume.name, hostPath: volume.hostPath) }
+}

@@ -1,0 +1,56 @@
+import ClusterModel
+import Logging
+
+/// The results of the node's backups. Memory has them even while the journal's disk is full.
+actor BackupLedger {
+  static let interruption = "the backup was interrupted, because Warren stopped on its node; it will be tried again"
+
+  private(set) var records: [BackupRecord.ID: BackupRecord] = [:]
+  private let journal: Journal
+  private let table: JournalTable<BackupRecord>
+  private let logger: Logger
+  private var isLoaded = false
+
+  init(_ journal: Journal, logger: Logger) {
+    self.journal = journal
+    self.logger = logger
+    table = JournalTable(
+      "backup records", logger: logger,
+      read: {
+        let records = try await journal.backupRecords()
+        return (records, [])
+      },
+      write: { try await journal.save(backupRecords: $0) })
+  }
+
+  /// Reads the journal once. Records that are lost only make their backups due.
+  func load() async {
+    if isLoaded { return }
+    isLoaded = true
+    for var record in (try? await journal.backupRecords()) ?? [] {
+      if record.isRunning { record.fail(Self.interruption) }
+      records[record.id] = record
+    }
+  }
+
+  func keep(_ ids: Set<BackupRecord.ID>) async {
+    let removed = records.keys.filter { !ids.contains($0) }
+    for id in removed { records[id] = nil }
+    _ = await table.save(Changes(removed: removed), isComplete: false)
+  }
+
+  @discardableResult
+  func update(_ blank: BackupRecord, _ change: @Sendable (inout BackupRecord) -> Void) async -> BackupRecord {
+    var record = records[blank.id] ?? blank
+    change(&record)
+    records[record.id] = record
+    if !record.isRunning {
+      // Without the reason, which may quote the output of a dump command.
+      let fields: Logger.Metadata = ["volume": "\(record.subject)", "destination": "\(record.destinationID)"]
+      let isGood = record.error.isEmpty
+      logger.log(level: isGood ? .info : .error, isGood ? "backup.saved" : "backup.failed", metadata: fields)
+    }
+    _ = await table.save(Changes(updated: [record]), isComplete: false)
+    return record
+  }
+}
