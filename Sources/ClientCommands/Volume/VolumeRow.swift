@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 struct VolumeRow: ListDisplayable {
-  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "NOTE"]
+  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "BACKUP", "NOTE"]
   static let emptyText = "No volumes found"
 
   let volume: Warren_V1_Volume
@@ -15,7 +15,8 @@ struct VolumeRow: ListDisplayable {
   var cells: [String] {
     let services = volume.services.count > 5 ? "\(volume.services.count) services" : volume.services.joined(separator: ",")
     let age = volume.unknown ? "" : TimeText.age(of: volume.meta.createdAt)
-    return [volume.name, volume.nodeID, services, size, volume.id, age].map { $0.isEmpty ? "-" : $0 } + [note]
+    let backup = TimeText.age(of: volume.lastBackupAt)
+    return [volume.name, volume.nodeID, services, size, volume.id, age, backup].map { $0.isEmpty ? "-" : $0 } + [note]
   }
 
   var note: String {

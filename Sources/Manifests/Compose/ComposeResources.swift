@@ -50,6 +50,10 @@ final class ComposeResources {
     return name
   }
 
+  func backup(ofVolume key: String) throws -> BackupPolicy? {
+    try section(of: .volume)[key].flatMap { try ComposeBackup.policy(of: $0.value) }
+  }
+
   private func section(of kind: ExternalObject.Kind) throws -> [String: DocumentValue.Entry] {
     if let section = sections[kind] { return section }
     let section = try root.field("\(kind)s")?.entriesByKey() ?? [:]

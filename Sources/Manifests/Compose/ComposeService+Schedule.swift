@@ -5,7 +5,7 @@ extension ComposeService {
   mutating func readSchedule(of service: DocumentValue) throws {
     guard let entries = try service.entries().first(where: { $0.key == "x-warren" })?.value.fields() else { return }
     let key = { (name: String) in name.replacing("-", with: "_") }
-    let known = ServiceField.schedule.map { key($0.name) }
+    let known = ServiceField.schedule.map { key($0.name) } + [ComposeBackup.key]
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
     for field in ServiceField.schedule {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }), case .value(let parse) = field.shape

@@ -7,6 +7,7 @@ struct ComposeVolume {
   private(set) var isLocal = false
   /// The source as it is written, if it begins with `~/`.
   private(set) var homePath: String?
+  private(set) var backup: BackupPolicy?
 
   /// SELinux labels, and hints for Docker Desktop's file sharing.
   private static let mootOptions = ["z", "Z", "cached", "delegated", "consistent", ""]
@@ -15,10 +16,12 @@ struct ComposeVolume {
 
   init(_ value: DocumentValue, _ resources: ComposeResources) throws {
     try value.isMapping ? readLong(value, resources.reading) : readShort(value)
+    backup = try ComposeBackup.policy(of: value)
     if mount.target.hasPrefix("/") { mount.target = resources.reading.reader.absolute(mount.target) }
     switch mount.kind {
     case .volume:
       mount.propagation = ""
+      backup = try backup ?? resources.backup(ofVolume: mount.source)
       if !mount.source.isEmpty { mount.source = try resources.name(of: .volume, mount.source, at: value.place) }
     case .bind:
       if mount.source.isEmpty { throw value.error("the bind mount at \(mount.target) has no source; give one, or set the variable in it") }

@@ -1,6 +1,6 @@
 /// What `.env` and the files of `env_file` hold: `KEY=VALUE` lines, with `#` for comments, `export` before the key, and quotes around the value
 /// (https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax).
-enum EnvironmentFile {
+package enum EnvironmentFile {
   /// Nil for a value that is that of the environment: a key alone in its line.
   typealias Entry = (key: String, value: String?)
 
@@ -38,6 +38,12 @@ enum EnvironmentFile {
       known[key] = value
     }
     return entries
+  }
+
+  /// For credentials, in which a dollar sign is no variable. A key alone has an empty value.
+  package static func literalValues(_ text: String, file: String) throws -> [String: String] {
+    let entries = try parse(text, file: file, expand: { value, _, _ in value })
+    return Dictionary(entries.map { ($0.key, $0.value ?? "") }) { $1 }
   }
 
   /// `format: raw`: a value is the rest of its line.

@@ -1,0 +1,50 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct BackupList: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list", abstract: "List the destinations, with the last good backup of each volume.",
+    discussion: example("warren backup list", note: "'warren backup snapshots' lists the earlier backups too."),
+    aliases: ["ls"])
+
+  private struct Row: ListDisplayable {
+    static let header = ["NAME", "NODE", "METHOD", "LAST GOOD", "SIZE", "STATE", "NOTE"]
+    static let emptyText = "No backup destinations found"
+
+    let entry: Warren_V1_BackupStatus.Entry
+
+    var identifier: String { entry.name }
+    var cells: [String] {
+      let record = entry.record
+      let method = entry.method == .unspecified ? "" : "\(entry.method)"
+      let last = record.hasSucceededAt ? "\(TimeText.age(of: record.succeededAt)) ago" : ""
+      let size = record.snapshotID.isEmpty ? "" : ByteCount.text(record.sizeBytes)
+      return [entry.name, entry.nodeID, method, last, size, entry.state].map { $0.isEmpty ? "-" : $0 } + [entry.reason]
+    }
+  }
+
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.poll { try render(try await client.backups(options.callOptions)) }
+    }
+  }
+
+  private func render(_ all: [Warren_V1_BackupStatus]) throws -> String {
+    guard format.output == .table, !all.isEmpty else {
+      return try Output.render(all, rows: [Row](), format: format.output, quiet: format.quiet)
+    }
+    if format.quiet { return all.map { "\($0.destination.name)\n" }.joined() }
+    let isBold = Terminal.Stream.output.takesStyles
+    return try all.map { status in
+      let table = try Output.render(status.entries, rows: status.entries.map(Row.init), format: .table, bold: isBold)
+      return SafeText.lines("\(status.destination.name)\n\(status.settings)\n") + table
+    }.joined(separator: "\n")
+  }
+}

@@ -1,0 +1,55 @@
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+/// The outcome of `backup run` or `backup check`.
+struct BackupResults: Sendable {
+  private struct Row: ListDisplayable {
+    static let header = ["DESTINATION", "NAME", "RESULT"]
+    static let emptyText = "Nothing was done"
+
+    let progress: Warren_V1_BackupProgress
+
+    var identifier: String { progress.result.snapshotID }
+    var cells: [String] { [progress.destination, progress.name, result] }
+
+    private var result: String {
+      let result = progress.result
+      if !result.error.isEmpty { return "\(result.incomplete ? "incomplete" : "failed"): \(result.error)" }
+      if result.snapshotID.isEmpty { return "ok" }
+      let frozen = Int((Duration(wire: result.frozenFor) / .milliseconds(1)).rounded(.up))
+      let saved = "saved \(ByteCount.text(result.sizeBytes)) as \(result.snapshotID.prefix(8))"
+      return frozen > 0 ? "\(saved), frozen for \(frozen)ms" : saved
+    }
+  }
+
+  private var results: [Warren_V1_BackupProgress] = []
+
+  /// Shows the progress until the call ends.
+  init(following response: StreamingClientResponse<Warren_V1_BackupProgress>) async throws {
+    var printer = ProgressPrinter.standardError()
+    defer { printer.finish() }
+    for try await step in response.messages {
+      if step.hasResult { results.append(step) }
+      let done = Int(max(0, min(step.doneBytes, 1 << 56)))
+      printer.show(
+        name: step.destination, done: step.hasResult ? 1 : done, of: max(Int(step.totalBytes), done, 1),
+        count: SafeText.singleLine("\(step.name): \(step.step)"), reason: done > 0 ? ByteCount.text(Int64(done)) : nil)
+    }
+    results.sort { ($0.destination, $0.name) < ($1.destination, $1.name) }
+  }
+
+  /// - Parameter noun: `backups`.
+  /// - Throws: if any failed.
+  func print(_ noun: String, _ format: OutputOptions) throws {
+    let failed = results.filter { !$0.result.error.isEmpty }
+    let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(
+      Row.init)
+    Terminal.write(try Output.render(results, rows: rows, format: format.output, quiet: format.quiet))
+    guard let first = failed.first else { return }
+    throw WarrenError(
+      .failedPrecondition, "\(failed.count) of \(results.count) \(noun) failed; \(first.name): \(first.result.error)")
+  }
+}

@@ -1,0 +1,45 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import GRPCCore
+import WarrenAPI
+import WarrenProto
+
+struct BackupSnapshots: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "snapshots", abstract: "List the snapshots in the repositories, oldest first.",
+    discussion: example("warren backup snapshots pgdata", "warren backup snapshots --stack shop"))
+
+  private struct Row: ListDisplayable {
+    static let header = ["ID", "TIME", "NAME", "KIND", "NODE", "DESTINATION", "CLUSTER"]
+    static let emptyText = "No snapshots found"
+
+    let snapshot: Warren_V1_BackupSnapshot
+
+    var identifier: String { snapshot.id }
+    var cells: [String] {
+      let kind = snapshot.kind + (snapshot.incomplete ? " (incomplete)" : "")
+      // Rounded up, so that it selects this snapshot as the time of a restore.
+      let time = TimeText.rfc3339(.init(seconds: snapshot.time.seconds + (snapshot.time.nanos > 0 ? 1 : 0)))
+      let node = snapshot.nodeID.isEmpty ? "-" : snapshot.nodeID
+      return [String(snapshot.id.prefix(8)), time, snapshot.name, kind, node, snapshot.destination, snapshot.clusterID]
+    }
+  }
+
+  @OptionGroup var selection: BackupSelectionOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let all: [Warren_V1_BackupSnapshot] = try await options.withClient { client in
+      try await client.call(needing: .safeguards) { stub in
+        try await stub.listBackupSnapshots(selection.request, options: options.streamOptions) { response in
+          try await response.messages.reduce(into: []) { $0.append($1) }
+        }
+      }
+    }
+    let isBold = Terminal.Stream.output.takesStyles
+    Terminal.write(
+      try Output.render(all, rows: all.map(Row.init), format: format.output, quiet: format.quiet, bold: isBold))
+  }
+}

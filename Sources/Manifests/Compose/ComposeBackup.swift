@@ -1,0 +1,42 @@
+import ClusterModel
+
+/// `x-warren: {backup: ...}` of a service, a mount or a top-level volume.
+enum ComposeBackup {
+  static let key = "backup"
+
+  /// Of a mount or a volume, whose `x-warren` has no other keys.
+  static func policy(of owner: DocumentValue) throws -> BackupPolicy? {
+    guard owner.isMapping, let fields = try owner.entriesByKey()["x-warren"]?.value.fields() else { return nil }
+    if let other = fields.first(where: { $0.key != key }) { throw DocumentError.unknown(other, [key]) }
+    return try fields.first.map { try policy($0.value) }
+  }
+
+  static func policy(_ value: DocumentValue) throws -> BackupPolicy {
+    guard value.isMapping else { return BackupPolicy(try value.flag() ? .copy : .off) }
+    let known = ["live", "command"]
+    if let other = try value.fields().first(where: { !known.contains($0.key) }) {
+      throw DocumentError.unknown(other, known)
+    }
+    let isLive = try value.field("live")?.flag() == true
+    guard let command = try value.field("command") else { return BackupPolicy(isLive ? .live : .copy) }
+    if isLive { throw value.error("a backup is either live or the output of a command; leave one of the two out") }
+    let policy =
+      try command.isList ? BackupPolicy(.command, command: command.texts()) : BackupPolicy(shellCommand: command.text())
+    do { try policy.validate() } catch { throw command.error(error.message) }
+    return policy
+  }
+}
+
+extension ComposeService {
+  /// A volume's policy is stored with each of its mounts, so it also works for external volumes, and rolls back.
+  mutating func readBackups(of service: DocumentValue) throws {
+    for volume in volumes { spec.backups[volume.mount.target] = volume.backup }
+    guard let value = try service.entriesByKey()["x-warren"]?.value.field(ComposeBackup.key) else { return }
+    let policy = try ComposeBackup.policy(value)
+    spec.backups[BackupPolicy.everyTarget] = policy
+    let affected = volumes.filter { $0.backup == nil && $0.mount.kind != .tmpfs && !$0.mount.readOnly }
+    guard policy.method == .command, affected.count > 1 else { return }
+    let targets = affected.map(\.mount.target).joined(separator: ", ")
+    reading.note(value, "replaces the files of \(targets) in backups; to replace only one, set it on that volume")
+  }
+}
