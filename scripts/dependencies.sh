@@ -45,6 +45,9 @@ for purpose in "$@"; do
       need dig bind9-dnsutils
       need dnsmasq dnsmasq-base
       need tcpdump tcpdump
+      need restic restic
+      need ssh openssh-client
+      need_file '/usr/lib/*/libwrap.so.0' libwrap0
       need musl-gcc musl-tools
       need mkfs.xfs xfsprogs
       # The upgrade test runs 0.1.0, which needs them.

@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # Other projects' programs for test-all. They are unpacked under .build/programs once, and never installed.
 
-# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker: prints its path.
+# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|restic|sshd: prints its path.
 program() (
   set -e
   root=$(realpath -m "$E2E/../../.build/programs")
   mkdir -p "$root" && cd "$root"
   case $1 in
-    traefik* | actionlint | docker-compose)
+    traefik* | actionlint | docker-compose | rclone | restic)
       path=$root/$1/bin/${1%[23]} package=${1/traefik/traefik=}
       [ -x "$path" ] || command -v micromamba >/dev/null || { echo "error: $1 comes from conda-forge; install micromamba" >&2 && exit 1; }
       [ -x "$path" ] || micromamba create -q -y -p "$root/$1" -c conda-forge "$package" >&2
@@ -15,6 +15,7 @@ program() (
     *)
       path=$root/usr/bin/$1 package=$1
       [ "$1" != docker ] || package=docker.io
+      [ "$1" != sshd ] || path=$root/usr/sbin/sshd package=openssh-server
       [ -x "$path" ] || { apt-get -qq download "$package" 2>/dev/null && dpkg -x "$package"_*.deb . && rm "$package"_*.deb; }
       ;;
   esac

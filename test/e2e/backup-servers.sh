@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2154
+# Servers for backups, on a host of the fleet. Source it after fleet.sh. They keep their files in $FLEET/s3 and
+# $FLEET/sftp, which outlive any host. Starting one again serves the same files with the same keys.
+# shellcheck source=test/e2e/programs.sh
+source "$E2E/programs.sh"
+
+# backup_password: writes $FLEET/password.
+backup_password() { echo 'correct horse battery staple' >"$FLEET/password"; }
+
+# s3_up HOST: serves s3:http://HOST:9000/bucket, with the keys in $FLEET/s3.env.
+s3_up() {
+  local rclone
+  rclone=$(program rclone) || return 1
+  mkdir -p "$FLEET/s3/bucket"
+  printf '%s\n' AWS_ACCESS_KEY_ID=test-id AWS_SECRET_ACCESS_KEY=test-secret-key >"$FLEET/s3.env"
+  server_up "$1" 9000 "$rclone" --config /dev/null serve s3 --addr :9000 --auth-key test-id,test-secret-key "$FLEET/s3"
+}
+s3_down() { server_down "$1" 9000; }
+
+# sftp_up HOST: serves sftp://root@HOST:2222/$FLEET/sftp, for --ssh-key $FLEET/ssh/key and
+# --known-hosts $FLEET/ssh/known_hosts.
+sftp_up() {
+  local sshd key keys=$FLEET/ssh
+  sshd=$(program sshd) || return 1
+  mkdir -p "$keys" "$FLEET/sftp"
+  for key in key host; do [ -f "$keys/$key" ] || ssh-keygen -q -t ed25519 -N '' -f "$keys/$key"; done
+  echo "[$1]:2222 $(cat "$keys/host.pub")" >"$keys/known_hosts"
+  printf '%s\n' 'Port 2222' "HostKey $keys/host" "AuthorizedKeysFile $keys/key.pub" 'StrictModes no' 'PidFile none' \
+    'PasswordAuthentication no' 'Subsystem sftp internal-sftp' 'ForceCommand internal-sftp' >"$keys/sshd_config"
+  # The package is only unpacked, so this host gets the user and the directory that installing it would make.
+  printf '%s\n' 'root:*:0:0::/root:/bin/sh' 'sshd:*:990:65534::/run/sshd:/bin/false' >"$keys/passwd"
+  on "$1" mount --bind "$keys/passwd" /etc/passwd && on "$1" mkdir -p /run/sshd &&
+    server_up "$1" 2222 "$sshd" -D -e -f "$keys/sshd_config"
+}
+sftp_down() { server_down "$1" 2222; }
+
+# server_up HOST PORT COMMAND...
+server_up() {
+  # shellcheck disable=SC2016 # for the inner shell
+  on "$1" setsid sh -c 'echo $$ >"$0" && exec "$@"' "$FLEET/server-$2.pid" "${@:3}" </dev/null \
+    >>"$log/server-$2.log" 2>&1 &
+  disown
+  eventually 30 server_listeners "$1" "$2" 1 || { cat "$log/server-$2.log" && return 1; }
+}
+server_down() { on "$1" kill -9 "$(cat "$FLEET/server-$2.pid")" && eventually 10 server_listeners "$1" "$2" 0; }
+server_listeners() { equal "$(on "$1" ss -Hltn "sport = $2" | head -1 | wc -l)" "$3"; }
+
+# use_current_restic HOST: until it reboots, it has the current restic in place of the distribution's.
+use_current_restic() {
+  local restic
+  restic=$(program restic) && on "$1" mount --bind "$restic" /usr/bin/restic
+}
