@@ -12,6 +12,7 @@ actor AlertLoop {
   private let sender: AlertSender
   private let confirmQuorum: @Sendable () async throws -> Void
   private let connected: @Sendable () async -> Set<NodeID>
+  private let clock: any Clock<Duration>
   private let logger: Logger
 
   private var history = ConditionHistory()
@@ -24,7 +25,7 @@ actor AlertLoop {
   init(
     store: ClusterStore, term: UInt64?, reader: ConditionReader, sender: AlertSender,
     confirmQuorum: @escaping @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<NodeID>,
-    logger: Logger
+    clock: any Clock<Duration> = .continuous, logger: Logger
   ) {
     self.store = store
     self.term = term
@@ -32,6 +33,7 @@ actor AlertLoop {
     self.sender = sender
     self.confirmQuorum = confirmQuorum
     self.connected = connected
+    self.clock = clock
     self.logger = logger
   }
 
@@ -42,7 +44,7 @@ actor AlertLoop {
       while true {
         // A pass reads every task, so a large cluster gets fewer passes.
         let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
-        do { try await sender.clock.sleep(for: step) } catch { break }
+        do { try await clock.sleep(for: step) } catch { break }
         // The view must have all that earlier leaders recorded as sent.
         if !hasCaughtUp { hasCaughtUp = (try? await confirmQuorum()) != nil }
         guard hasCaughtUp else { continue }

@@ -1,0 +1,169 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import Consensus
+import Crypto
+import Raft
+import Testing
+
+@testable import Manager
+
+@Suite struct ConditionTests {
+  private var site: AlertSite
+
+  init() throws {
+    site = try AlertSite()
+    try site.deploy()
+  }
+
+  @Test mutating func aCrashLoopLastsWhileTheContainerRunsBetweenCrashes() throws {
+    let start = site.cluster.now
+    try site.crash(times: 3, after: 90)
+    try site.pass(170)
+    #expect(site.kinds == ["crash-loop"])
+    #expect(site.conditions.first?.since == start + .seconds(90))
+    try site.pass(12)
+    #expect(site.kinds.isEmpty)
+  }
+
+  @Test mutating func rareCrashesAndFinishedWorkAreNoLoop() throws {
+    try site.crash(times: 6, after: 602)
+    #expect(site.kinds.isEmpty)
+    try site.crash(times: 6, after: 30, code: 0, reason: "exited")
+    #expect(site.kinds.isEmpty && site.messages.isEmpty)
+    try site.crash(times: 3, after: 30, code: 0, reason: "unhealthy")
+    #expect(site.kinds == ["crash-loop"])
+  }
+
+  @Test mutating func aSingleKillForMemoryIsReported() throws {
+    try site.crash(times: 1, code: 137, reason: "out of memory")
+    try site.pass(700)
+    #expect(site.messages == ["+out-of-memory", "-out-of-memory"])
+  }
+
+  @Test mutating func aContainerThatCannotStartOrGaveUp() throws {
+    try site.crash(times: 3, code: -1, reason: "could not start: no such image")
+    #expect(site.kinds == ["cannot-start"])
+    try site.report { $0.state = .failed }
+    #expect(site.kinds == ["task-failed"])
+  }
+
+  @Test(arguments: [ServiceSpec.Mode.global, .replicated(replicas: 2)])
+  mutating func aServiceThatFitsNoNode(_ mode: ServiceSpec.Mode) throws {
+    try site.deploy("gpu") {
+      $0.mode = mode
+      $0.task.placement.constraints = ["node.labels.gpu==yes"]
+    }
+    #expect(site.kinds == ["replicas-missing"])
+  }
+
+  @Test mutating func aNodeThatIsDownIsOneCondition() throws {
+    try site.deploy("db") { $0.task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")] }
+    try site.cluster.addNode("n2")
+    try site.lose("n1")
+    #expect(site.conditions.map(\.summary) == ["node n1 is down; missing replicas: db, web"])
+    try site.run()
+    #expect(site.conditions.map(\.summary) == ["node n1 is down; missing replicas: db; moved to other nodes: web"])
+    try site.cluster.removeNode("n1")
+    try site.cluster.work()
+    #expect(site.kinds == ["waiting-for-data"])
+  }
+
+  @Test mutating func aFailoverLeavesAPathBehind() throws {
+    try site.deploy("cache") { $0.task.container.mounts = [Mount(kind: .bind, source: "/srv/cache", target: "/c")] }
+    try site.cluster.addNode("n2")
+    try site.lose("n1")
+    try site.run("cache")
+    #expect(site.kinds == ["node-down", "data-left-behind"])
+  }
+
+  @Test mutating func aDrainIsNoFault() throws {
+    try site.change(node: "n1") { $0.availability = .drain }
+    #expect(site.cluster.view.tasks.contains { $0.status.state == .pending })
+    #expect(site.kinds.isEmpty)
+    try site.lose("n1")
+    #expect(site.kinds.isEmpty)
+  }
+
+  @Test mutating func aStoppedOrCompletedServiceIsNoFault() throws {
+    try site.crash(times: 3)
+    try site.change("web") { $0.request(.stop) }
+    try site.deploy("migrate")
+    try site.report("migrate") { $0.state = .complete }
+    #expect(site.kinds.isEmpty)
+  }
+
+  @Test(arguments: [true, false]) mutating func aFailedRollout(rollsBack: Bool) throws {
+    let now = site.cluster.now
+    try site.change("web") {
+      $0.spec.update.order = .startFirst
+      $0.spec.update.failureAction = rollsBack ? .rollback : .pause
+      $0.update(to: TaskSpec(container: ContainerSpec(image: "broken")), at: now)
+    }
+    #expect(site.kinds.isEmpty)
+    try site.report { $0.state = .failed }
+    #expect(site.kinds == ["rollout-failed"])
+    try site.cluster.advance(.seconds(86_401))
+    #expect(site.kinds.isEmpty == rollsBack)
+  }
+
+  @Test mutating func aJobHasFailedUntilARunSucceeds() throws {
+    try site.deploy("job") { $0.schedule = JobSchedule("* * * * *") }
+    try site.pass(60)
+    try site.report("job") { $0.state = .failed }
+    try site.pass(60)
+    try site.run("job")
+    #expect(site.kinds == ["job-failed"])
+    try site.report("job") { $0.state = .complete }
+    #expect(site.kinds.isEmpty)
+  }
+
+  @Test(arguments: [(2, 0, ""), (3, 0, ""), (3, 1, "quorum-at-risk"), (5, 1, ""), (5, 2, "quorum-at-risk")])
+  mutating func theQuorum(managers: Int, away: Int, expected: String) throws {
+    let members = (1...managers).map { MemberID(rawValue: UInt64($0)) }
+    site.raft.configuration = ConfigurationState(voters: MemberSet(members))
+    for member in members {
+      var node = ClusterNode(id: NodeID("m\(member)"), roles: [.manager], description: NodeDescription(hostname: "m"))
+      node.memberID = member.rawValue
+      node.state = .ready
+      try site.cluster.update { try $0.put(node) }
+      site.raft.silence[member] = members.suffix(away).contains(member) ? .seconds(600) : .zero
+    }
+    #expect(site.kinds.filter { $0 != "manager-unreachable" }.joined() == expected)
+    #expect(site.kinds.count { $0 == "manager-unreachable" } == away)
+    site.raft.leader = .none
+    #expect(site.kinds == ["no-quorum"])
+  }
+
+  @Test mutating func whatNodesReport() throws {
+    try site.cluster.addNode("n2")
+    var faults = NodeFaults()
+    faults.unreachablePeers = ["n2"]
+    try site.cluster.update { try $0.record(faults, of: "n1") }
+    faults.unreachablePeers = ["n1"]
+    faults.isDiskLow = true
+    faults.certificateExpiresAt = site.cluster.now + .seconds(86_400)
+    try site.cluster.update { try $0.record(faults, of: "n2") }
+    #expect(site.kinds.sorted() == ["certificate-expiring", "disk-low", "mesh-broken"])
+    try site.lose("n2")
+    #expect(site.kinds == ["node-down"])
+  }
+
+  @Test mutating func aContextExpiresUnlessItIsExportedAgain() throws {
+    let authority = try CertificateAuthority.create(cluster: "c", now: site.cluster.now)
+    func export(_ name: String, days: Int) throws {
+      let chain = try authority.issue(
+        NodeIdentity(cluster: "c", node: NodeID(name), role: .admin), for: P256.Signing.PrivateKey().publicKey,
+        now: site.cluster.now, validity: .seconds(days * 86_400))
+      try site.cluster.update { try $0.record(context: name, chain[0]) }
+    }
+    try export("laptop", days: 90)
+    try export("ci", days: 7)
+    try site.cluster.advance(.seconds(75 * 86_400))
+    #expect(site.kinds.isEmpty)
+    try site.cluster.advance(.seconds(2 * 86_400))
+    #expect(site.conditions.map(\.id) == ["context/laptop/context-expiring"])
+    try export("laptop", days: 90)
+    #expect(site.kinds.isEmpty)
+  }
+}

@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# What the scenarios of status and alerts share.
+machine_power_off
+# shellcheck source=test/e2e/fleet.sh
+source "$E2E/fleet.sh"
+
+start_receiver() {
+  on "$1" setsid python3 "$E2E/alert-receiver.py" 8000 "$log/requests" </dev/null >"$log/receiver.out" 2>&1 &
+  disown
+  eventually 30 test -e "$log/requests"
+}
+# received SERVICE FILTER: the jq filter holds for the list of that service's requests.
+received() { jq -s --arg service "$1" 'map(select(.service == $service))' "$log/requests" | holds "$2"; }
+holds() {
+  local input
+  input=$(cat)
+  echo "$input"
+  [ -n "$input" ] && jq -e "$1" <<<"$input"
+}
+# shows HOST KINDS: those of `warren status`, sorted, with the exit code that belongs to them.
+shows() {
+  local code=0 status
+  status=$(w "$1" status -o json) || code=$?
+  holds "[.conditions[]?.kind] | sort | join(\" \") == \"$2\"" <<<"$status" && equal $code $((${#2} > 0))
+}
+# fails CODE PATTERN COMMAND...: without printing the secret part of a URL.
+fails() {
+  local code=0 output
+  output=$("${@:3}" 2>&1) || code=$?
+  echo "$output"
+  equal $code "$1" && grep -q -- "$2" <<<"$output" && [[ $output != *HOOKSECRET* ]]
+}
+lacks() { ! grep -r -D skip "$@"; }
