@@ -8,6 +8,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case exportVolume
     case deleteStack
     case pruneStack
+    case restoreBackup
   }
 
   package enum State: UInt8, Sendable {
@@ -66,6 +67,12 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   package var deletesVolumes = false
   package var skipsTrash = false
 
+  package var restore: RestoreRequest?
+  /// Paths whose files are being fetched or replaced. They are undone unless the restore commits.
+  package var stagedPaths: [DataLocation] = []
+  /// Paths whose replaced files are still to go to the trash.
+  package var switchedPaths: [DataLocation] = []
+
   /// Directories that are being written. A transaction that is still in flight may switch a volume to one.
   package var copies: [DataLocation] = []
   /// Directories that a committed transaction has given up, and that are still to be deleted.
@@ -88,6 +95,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case .exportVolume: "export of volume \(subject)"
     case .deleteStack: "deletion of stack \(subject)"
     case .pruneStack: "prune of stack \(subject)"
+    case .restoreBackup: "restore of \(subject)"
     }
   }
 }

@@ -1,5 +1,5 @@
 /// What a manager asks of a node about the volume directories on its disk. They are named by `ClusterVolume.dataID`.
-package protocol VolumeOperations: Sendable {
+package protocol VolumeOperations: RestoreOperations {
   /// Nil for a node that makes no backups.
   var backups: (any BackupOperations)? { get }
 

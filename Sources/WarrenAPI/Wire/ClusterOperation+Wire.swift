@@ -21,6 +21,9 @@ extension ClusterOperation {
     pruned = try wire.pruned.map(ObjectName.init(wire:))
     deletesVolumes = wire.deletesVolumes
     skipsTrash = wire.skipsTrash
+    if wire.hasRestore { restore = try RestoreRequest(wire: wire.restore) }
+    stagedPaths = wire.stagedPaths.map(DataLocation.init(wire:))
+    switchedPaths = wire.switchedPaths.map(DataLocation.init(wire:))
     copies = wire.copies.map(DataLocation.init(wire:))
     garbage = wire.garbage.map(DataLocation.init(wire:))
     unknown = UnknownFields(of: wire)
@@ -46,6 +49,9 @@ extension ClusterOperation {
       $0.pruned = pruned.map(\.wire)
       $0.deletesVolumes = deletesVolumes
       $0.skipsTrash = skipsTrash
+      if let restore { $0.restore = restore.wire }
+      $0.stagedPaths = stagedPaths.map(\.wire)
+      $0.switchedPaths = switchedPaths.map(\.wire)
       $0.copies = copies.map(\.wire)
       $0.garbage = garbage.map(\.wire)
       $0.restore(unknown)

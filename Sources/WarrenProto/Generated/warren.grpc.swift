@@ -326,6 +326,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "StartRestore" metadata.
+        package enum StartRestore: Sendable {
+            /// Request type for "StartRestore".
+            package typealias Input = Warren_V1_StartRestoreRequest
+            /// Response type for "StartRestore".
+            package typealias Output = Warren_V1_StartRestoreResponse
+            /// Descriptor for "StartRestore".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartRestore",
+                type: .unary
+            )
+        }
         /// Namespace for "StartDrain" metadata.
         package enum StartDrain: Sendable {
             /// Request type for "StartDrain".
@@ -1183,6 +1196,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             RollBackStack.descriptor,
             DeleteStacks.descriptor,
             StartVolumeMove.descriptor,
+            StartRestore.descriptor,
             StartDrain.descriptor,
             GetOperation.descriptor,
             ListOperations.descriptor,
@@ -1653,6 +1667,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_StartVolumeMoveRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse>
+
+        /// Handle the "StartRestore" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Restores data from a backup. Needs feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartRestoreRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartRestoreResponse` messages.
+        func startRestore(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartRestoreRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartRestoreResponse>
 
         /// Handle the "StartDrain" method.
         ///
@@ -3050,6 +3082,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>
 
+        /// Handle the "StartRestore" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Restores data from a backup. Needs feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartRestoreResponse` message.
+        func startRestore(
+            request: GRPCCore.ServerRequest<Warren_V1_StartRestoreRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartRestoreResponse>
+
         /// Handle the "StartDrain" method.
         ///
         /// > Source IDL Documentation:
@@ -4446,6 +4496,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_StartVolumeMoveResponse
 
+        /// Handle the "StartRestore" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Restores data from a backup. Needs feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartRestoreRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartRestoreResponse` to respond with.
+        func startRestore(
+            request: Warren_V1_StartRestoreRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartRestoreResponse
+
         /// Handle the "StartDrain" method.
         ///
         /// > Source IDL Documentation:
@@ -5724,6 +5792,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartRestore.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartRestoreRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartRestoreResponse>(),
+            handler: { request, context in
+                try await self.startRestore(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.StartDrain.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartDrainRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartDrainResponse>(),
@@ -6669,6 +6748,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse> {
         let response = try await self.startVolumeMove(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startRestore(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartRestoreRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartRestoreResponse> {
+        let response = try await self.startRestore(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -7672,6 +7762,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse> {
         return GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>(
             message: try await self.startVolumeMove(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startRestore(
+        request: GRPCCore.ServerRequest<Warren_V1_StartRestoreRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartRestoreResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartRestoreResponse>(
+            message: try await self.startRestore(
                 request: request.message,
                 context: context
             ),
@@ -9063,6 +9166,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartVolumeMoveResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartRestore" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Restores data from a backup. Needs feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartRestoreRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartRestoreResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startRestore<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartRestoreRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartRestoreRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartRestoreResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRestoreResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "StartDrain" method.
@@ -11146,6 +11272,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.StartVolumeMove.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartRestore" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Restores data from a backup. Needs feature level 9.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartRestoreRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartRestoreResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startRestore<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartRestoreRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartRestoreRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartRestoreResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRestoreResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartRestore.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -13794,6 +13954,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "StartRestore" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Restores data from a backup. Needs feature level 9.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartRestoreRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startRestore<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartRestoreRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRestoreResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startRestore(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartRestoreRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartRestoreResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "StartDrain" method.
     ///
     /// > Source IDL Documentation:
@@ -16201,6 +16390,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.startVolumeMove(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartRestore" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Restores data from a backup. Needs feature level 9.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startRestore<Result>(
+        _ message: Warren_V1_StartRestoreRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartRestoreResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartRestoreRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startRestore(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -1236,6 +1236,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
   case exportVolume // = 3
   case deleteStack // = 4
   case pruneStack // = 5
+
+  /// needs feature level 9
+  case restoreBackup // = 6
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1250,6 +1253,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case 3: self = .exportVolume
     case 4: self = .deleteStack
     case 5: self = .pruneStack
+    case 6: self = .restoreBackup
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1262,6 +1266,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case .exportVolume: return 3
     case .deleteStack: return 4
     case .pruneStack: return 5
+    case .restoreBackup: return 6
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1274,6 +1279,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     .exportVolume,
     .deleteStack,
     .pruneStack,
+    .restoreBackup,
   ]
 
 }
@@ -1372,6 +1378,50 @@ package nonisolated enum Warren_V1_OperationStep: SwiftProtobuf.Enum, Swift.Case
     .stopping,
     .copying,
     .cleaningUp,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_RestoreScope: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case volume // = 1
+  case stack // = 2
+
+  /// every volume with VOLUME_HOLD_LOST; it has no plan
+  case lost // = 3
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .volume
+    case 2: self = .stack
+    case 3: self = .lost
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .volume: return 1
+    case .stack: return 2
+    case .lost: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_RestoreScope] = [
+    .unspecified,
+    .volume,
+    .stack,
+    .lost,
   ]
 
 }
@@ -5987,6 +6037,28 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
     set {_uniqueStorage()._skipsTrash = newValue}
   }
 
+  /// Of restores.
+  package var restore: Warren_V1_Restore {
+    get {_storage._restore ?? Warren_V1_Restore()}
+    set {_uniqueStorage()._restore = newValue}
+  }
+  /// Returns true if `restore` has been explicitly set.
+  package var hasRestore: Bool {_storage._restore != nil}
+  /// Clears the value of `restore`. Subsequent reads from it will return its default value.
+  package mutating func clearRestore() {_uniqueStorage()._restore = nil}
+
+  /// to be undone, unless the restore commits
+  package var stagedPaths: [Warren_V1_DataLocation] {
+    get {_storage._stagedPaths}
+    set {_uniqueStorage()._stagedPaths = newValue}
+  }
+
+  /// their replaced files are to go to the trash
+  package var switchedPaths: [Warren_V1_DataLocation] {
+    get {_storage._switchedPaths}
+    set {_uniqueStorage()._switchedPaths = newValue}
+  }
+
   /// being written
   package var copies: [Warren_V1_DataLocation] {
     get {_storage._copies}
@@ -6020,6 +6092,47 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_Restore: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var scope: Warren_V1_RestoreScope = .unspecified
+
+  /// of the volume or the stack
+  package var name: String = String()
+
+  /// empty = all
+  package var destination: String = String()
+
+  /// later snapshots are ignored
+  package var at: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_at ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_at = newValue}
+  }
+  /// Returns true if `at` has been explicitly set.
+  package var hasAt: Bool {self._at != nil}
+  /// Clears the value of `at`. Subsequent reads from it will return its default value.
+  package mutating func clearAt() {self._at = nil}
+
+  /// makes a new volume, and replaces nothing
+  package var newName: String = String()
+
+  package var nodeID: String = String()
+
+  /// leaves out the other data that the volume's services write to
+  package var alone: Bool = false
+
+  /// from a dry run; the restore fails if it would do anything else
+  package var choices: Dictionary<String,String> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// A volume's directory on a node.
@@ -7543,6 +7656,59 @@ package nonisolated struct Warren_V1_StartVolumeMoveResponse: Sendable {
   package var hasOperation: Bool {self._operation != nil}
   /// Clears the value of `operation`. Subsequent reads from it will return its default value.
   package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_StartRestoreRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var restore: Warren_V1_Restore {
+    get {_restore ?? Warren_V1_Restore()}
+    set {_restore = newValue}
+  }
+  /// Returns true if `restore` has been explicitly set.
+  package var hasRestore: Bool {self._restore != nil}
+  /// Clears the value of `restore`. Subsequent reads from it will return its default value.
+  package mutating func clearRestore() {self._restore = nil}
+
+  package var dryRun: Bool = false
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _restore: Warren_V1_Restore? = nil
+}
+
+package nonisolated struct Warren_V1_StartRestoreResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// absent in a dry run
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  /// the plan
+  package var findings: [Warren_V1_Finding] = []
+
+  /// the node for each snapshot's id
+  package var choices: Dictionary<String,String> = [:]
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -10887,7 +11053,7 @@ nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0")
 }
 
 nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
@@ -10896,6 +11062,10 @@ nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProvidin
 
 nonisolated extension Warren_V1_OperationStep: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_STEP_UNSPECIFIED\0\u{1}OPERATION_STEP_WAITING\0\u{1}OPERATION_STEP_STOPPING\0\u{1}OPERATION_STEP_COPYING\0\u{1}OPERATION_STEP_CLEANING_UP\0")
+}
+
+nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RESTORE_SCOPE_UNSPECIFIED\0\u{1}RESTORE_SCOPE_VOLUME\0\u{1}RESTORE_SCOPE_STACK\0\u{1}RESTORE_SCOPE_LOST\0")
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
@@ -17641,7 +17811,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -17662,6 +17832,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _pruned: [Warren_V1_ObjectName] = []
     var _deletesVolumes: Bool = false
     var _skipsTrash: Bool = false
+    var _restore: Warren_V1_Restore? = nil
+    var _stagedPaths: [Warren_V1_DataLocation] = []
+    var _switchedPaths: [Warren_V1_DataLocation] = []
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -17695,6 +17868,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _pruned = source._pruned
       _deletesVolumes = source._deletesVolumes
       _skipsTrash = source._skipsTrash
+      _restore = source._restore
+      _stagedPaths = source._stagedPaths
+      _switchedPaths = source._switchedPaths
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -17741,6 +17917,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 21: try { try decoder.decodeSingularInt64Field(value: &_storage._doneBytes) }()
         case 22: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._skipsTrash) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
+        case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._stagedPaths) }()
+        case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._switchedPaths) }()
         default: break
         }
       }
@@ -17822,6 +18001,15 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._skipsTrash != false {
         try visitor.visitSingularBoolField(value: _storage._skipsTrash, fieldNumber: 23)
       }
+      try { if let v = _storage._restore {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
+      if !_storage._stagedPaths.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._stagedPaths, fieldNumber: 25)
+      }
+      if !_storage._switchedPaths.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._switchedPaths, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -17849,6 +18037,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._pruned != rhs_storage._pruned {return false}
         if _storage._deletesVolumes != rhs_storage._deletesVolumes {return false}
         if _storage._skipsTrash != rhs_storage._skipsTrash {return false}
+        if _storage._restore != rhs_storage._restore {return false}
+        if _storage._stagedPaths != rhs_storage._stagedPaths {return false}
+        if _storage._switchedPaths != rhs_storage._switchedPaths {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}
@@ -17858,6 +18049,75 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Restore"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.scope) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._at) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.newName) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.alone) }()
+      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.scope != .unspecified {
+      try visitor.visitSingularEnumField(value: self.scope, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 3)
+    }
+    try { if let v = self._at {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.newName.isEmpty {
+      try visitor.visitSingularStringField(value: self.newName, fieldNumber: 5)
+    }
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 6)
+    }
+    if self.alone != false {
+      try visitor.visitSingularBoolField(value: self.alone, fieldNumber: 7)
+    }
+    if !self.choices.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.choices, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Restore, rhs: Warren_V1_Restore) -> Bool {
+    if lhs.scope != rhs.scope {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.destination != rhs.destination {return false}
+    if lhs._at != rhs._at {return false}
+    if lhs.newName != rhs.newName {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.alone != rhs.alone {return false}
+    if lhs.choices != rhs.choices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -20563,6 +20823,94 @@ nonisolated extension Warren_V1_StartVolumeMoveResponse: SwiftProtobuf.Message, 
 
   package static func ==(lhs: Warren_V1_StartVolumeMoveResponse, rhs: Warren_V1_StartVolumeMoveResponse) -> Bool {
     if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}restore\0\u{3}dry_run\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._restore) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._restore {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartRestoreRequest, rhs: Warren_V1_StartRestoreRequest) -> Bool {
+    if lhs._restore != rhs._restore {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartRestoreResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRestoreResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}findings\0\u{1}choices\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
+    if !self.choices.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.choices, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartRestoreResponse, rhs: Warren_V1_StartRestoreResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.choices != rhs.choices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

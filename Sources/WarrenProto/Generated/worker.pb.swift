@@ -1043,6 +1043,24 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .signal(newValue)}
   }
 
+  /// needs feature level 9
+  package var fetchSnapshot: Warren_V1_SnapshotFetch {
+    get {
+      if case .fetchSnapshot(let v)? = request {return v}
+      return Warren_V1_SnapshotFetch()
+    }
+    set {request = .fetchSnapshot(newValue)}
+  }
+
+  /// needs feature level 9; answered with a note
+  package var switchPath: Warren_V1_PathSwitch {
+    get {
+      if case .switchPath(let v)? = request {return v}
+      return Warren_V1_PathSwitch()
+    }
+    set {request = .switchPath(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -1093,6 +1111,10 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case copyTo(Warren_V1_CopyDestination)
     case listProcesses(Warren_V1_ListProcessesRequest)
     case signal(Warren_V1_SignalTaskRequest)
+    /// needs feature level 9
+    case fetchSnapshot(Warren_V1_SnapshotFetch)
+    /// needs feature level 9; answered with a note
+    case switchPath(Warren_V1_PathSwitch)
 
   }
 
@@ -1184,6 +1206,119 @@ package nonisolated struct Warren_V1_VolumeOperation: Sendable {
   package init() {}
 
   fileprivate var _record: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var access: Warren_V1_BackupAccess {
+    get {_access ?? Warren_V1_BackupAccess()}
+    set {_access = newValue}
+  }
+  /// Returns true if `access` has been explicitly set.
+  package var hasAccess: Bool {self._access != nil}
+  /// Clears the value of `access`. Subsequent reads from it will return its default value.
+  package mutating func clearAccess() {self._access = nil}
+
+  package var snapshotID: String = String()
+
+  /// the name of the snapshot's only top-level entry
+  package var top: String = String()
+
+  /// the directory to make; with a path, the files are staged beside that
+  package var volume: Warren_V1_Volume {
+    get {_volume ?? Warren_V1_Volume()}
+    set {_volume = newValue}
+  }
+  /// Returns true if `volume` has been explicitly set.
+  package var hasVolume: Bool {self._volume != nil}
+  /// Clears the value of `volume`. Subsequent reads from it will return its default value.
+  package mutating func clearVolume() {self._volume = nil}
+
+  /// that a snapshot of one file gets in a volume; empty refuses such a snapshot
+  package var fileName: String = String()
+
+  package var requiresEmptyPath: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _access: Warren_V1_BackupAccess? = nil
+  fileprivate var _volume: Warren_V1_Volume? = nil
+}
+
+package nonisolated struct Warren_V1_FetchProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var doneBytes: Int64 = 0
+
+  package var totalBytes: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_PathSwitch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of the SnapshotFetch
+  package var dataID: String = String()
+
+  package var step: Warren_V1_PathSwitch.Step = .unspecified
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Step: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case unspecified // = 0
+    case install // = 1
+    case undo // = 2
+    case finish // = 3
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .unspecified
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .install
+      case 2: self = .undo
+      case 3: self = .finish
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .install: return 1
+      case .undo: return 2
+      case .finish: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Warren_V1_PathSwitch.Step] = [
+      .unspecified,
+      .install,
+      .undo,
+      .finish,
+    ]
+
+  }
+
+  package init() {}
 }
 
 /// Answered with a volume for each directory, also of paths and in the trash, and with the state of each path.
@@ -1464,6 +1599,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .processes(newValue)}
   }
 
+  package var fetched: Warren_V1_FetchProgress {
+    get {
+      if case .fetched(let v)? = output {return v}
+      return Warren_V1_FetchProgress()
+    }
+    set {output = .fetched(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -1512,6 +1655,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case usage(Warren_V1_ListUsageResponse)
     case unreached(Warren_V1_PortProbes)
     case processes(Warren_V1_ListProcessesResponse)
+    case fetched(Warren_V1_FetchProgress)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -2799,7 +2943,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{1b}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3147,6 +3291,32 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .signal(v)
         }
       }()
+      case 70: try {
+        var v: Warren_V1_SnapshotFetch?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .fetchSnapshot(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .fetchSnapshot(v)
+        }
+      }()
+      case 71: try {
+        var v: Warren_V1_PathSwitch?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .switchPath(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .switchPath(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupAccess?
         var hadOneofValue = false
@@ -3310,6 +3480,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
       guard case .signal(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
     }()
+    case .fetchSnapshot?: try {
+      guard case .fetchSnapshot(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    }()
+    case .switchPath?: try {
+      guard case .switchPath(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
+    }()
     case .probeRepository?: try {
       guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
@@ -3466,6 +3644,139 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
+}
+
+nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotFetch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._access) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.snapshotID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.top) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.fileName) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.requiresEmptyPath) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._access {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.snapshotID.isEmpty {
+      try visitor.visitSingularStringField(value: self.snapshotID, fieldNumber: 2)
+    }
+    if !self.top.isEmpty {
+      try visitor.visitSingularStringField(value: self.top, fieldNumber: 3)
+    }
+    try { if let v = self._volume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.fileName.isEmpty {
+      try visitor.visitSingularStringField(value: self.fileName, fieldNumber: 5)
+    }
+    if self.requiresEmptyPath != false {
+      try visitor.visitSingularBoolField(value: self.requiresEmptyPath, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SnapshotFetch, rhs: Warren_V1_SnapshotFetch) -> Bool {
+    if lhs._access != rhs._access {return false}
+    if lhs.snapshotID != rhs.snapshotID {return false}
+    if lhs.top != rhs.top {return false}
+    if lhs._volume != rhs._volume {return false}
+    if lhs.fileName != rhs.fileName {return false}
+    if lhs.requiresEmptyPath != rhs.requiresEmptyPath {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FetchProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FetchProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}done_bytes\0\u{3}total_bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.doneBytes) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.doneBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.doneBytes, fieldNumber: 1)
+    }
+    if self.totalBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.totalBytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FetchProgress, rhs: Warren_V1_FetchProgress) -> Bool {
+    if lhs.doneBytes != rhs.doneBytes {return false}
+    if lhs.totalBytes != rhs.totalBytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PathSwitch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PathSwitch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_id\0\u{1}step\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.step) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.dataID.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 1)
+    }
+    if self.step != .unspecified {
+      try visitor.visitSingularEnumField(value: self.step, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PathSwitch, rhs: Warren_V1_PathSwitch) -> Bool {
+    if lhs.dataID != rhs.dataID {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PathSwitch.Step: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0STEP_UNSPECIFIED\0\u{1}STEP_INSTALL\0\u{1}STEP_UNDO\0\u{1}STEP_FINISH\0")
 }
 
 nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -3656,7 +3967,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{4}\u{1e}backup_progress\0\u{3}backup_record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3907,6 +4218,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .processes(v)
         }
       }()
+      case 70: try {
+        var v: Warren_V1_FetchProgress?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .fetched(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .fetched(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupProgress?
         var hadOneofValue = false
@@ -4027,6 +4351,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .processes?: try {
       guard case .processes(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+    }()
+    case .fetched?: try {
+      guard case .fetched(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     }()
     case .backupProgress?: try {
       guard case .backupProgress(let v)? = self.output else { preconditionFailure() }

@@ -1,7 +1,7 @@
 package import ClusterModel
 
 /// For a fake node that has no volumes, takes none, and shares no image.
-package protocol WithoutVolumes: WithoutFileSync {}
+package protocol WithoutVolumes: WithoutFileSync, WithoutRestores {}
 
 extension WithoutVolumes {
   private var refusal: WarrenError { WarrenError(.unimplemented, "this fake node has no volumes") }

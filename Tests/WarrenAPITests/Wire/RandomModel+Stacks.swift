@@ -8,7 +8,7 @@ extension RandomModel {
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .portYielded,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
-    .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack,
+    .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup,
   ]
   static let operationStates: [ClusterOperation.State] = [.running, .cancelling, .succeeded, .failed, .cancelled]
   static let operationSteps: [ClusterOperation.Step] = [.waiting, .stopping, .copying, .cleaningUp]
@@ -64,6 +64,17 @@ extension RandomModel {
     return value
   }
 
+  mutating func restoreRequest() -> RestoreRequest {
+    var value = RestoreRequest(pick(RestoreRequest.Scope.allCases), name: text())
+    value.destination = text()
+    value.at = optional { $0.time() }
+    value.newName = text()
+    value.node = pick([nil, "n1"])
+    value.isAlone = bool()
+    value.choices = labels().mapValues { NodeID($0) }
+    return value
+  }
+
   mutating func operation() -> ClusterOperation {
     var value = ClusterOperation(id: OperationID(text()), kind: pick(Self.operationKinds), subject: text())
     value.meta = meta()
@@ -80,6 +91,9 @@ extension RandomModel {
     value.pruned = list { $0.objectName() }
     value.deletesVolumes = bool()
     value.skipsTrash = bool()
+    value.restore = optional { $0.restoreRequest() }
+    value.stagedPaths = list { $0.dataLocation() }
+    value.switchedPaths = list { $0.dataLocation() }
     value.copies = list { $0.dataLocation() }
     value.garbage = list { $0.dataLocation() }
     value.unknown = unknown()

@@ -1,0 +1,58 @@
+package import ClusterModel
+package import WarrenProto
+
+extension RestoreRequest {
+  package init(wire: Warren_V1_Restore) throws(WarrenError) {
+    self.init(try Scope(wire: wire.scope, default: nil, field: "Restore.scope"), name: wire.name)
+    destination = wire.destination
+    if wire.hasAt { at = Timestamp(wire: wire.at) }
+    newName = wire.newName
+    node = wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID)
+    isAlone = wire.alone
+    choices = wire.choices.mapValues { NodeID($0) }
+  }
+
+  package var wire: Warren_V1_Restore {
+    .with {
+      $0.scope = Warren_V1_RestoreScope(scope)
+      $0.name = name
+      $0.destination = destination
+      if let at { $0.at = at.wire }
+      $0.newName = newName
+      $0.nodeID = node?.rawValue ?? ""
+      $0.alone = isAlone
+      $0.choices = choices.mapValues(\.rawValue)
+    }
+  }
+}
+
+extension SnapshotFetch {
+  package init(wire: Warren_V1_SnapshotFetch) {
+    var snapshot = BackupSnapshot(name: wire.volume.name, kind: .copy, cluster: "", time: .epoch)
+    snapshot.id = wire.snapshotID
+    snapshot.top = wire.top
+    self.init(snapshot, from: BackupAccess(wire: wire.access), into: VolumeCopy(wire: wire.volume))
+    fileName = wire.fileName
+    requiresEmptyPath = wire.requiresEmptyPath
+  }
+
+  /// Of the snapshot, a node needs only the id and the top entry.
+  package var wire: Warren_V1_SnapshotFetch {
+    .with {
+      $0.access = access.wire
+      $0.snapshotID = snapshot.id
+      $0.top = snapshot.top
+      $0.volume = volume.wire
+      $0.fileName = fileName
+      $0.requiresEmptyPath = requiresEmptyPath
+    }
+  }
+}
+
+extension PathSwitchStep {
+  package init(wire: Warren_V1_PathSwitch.Step) throws(WarrenError) {
+    try self.init(wire: wire, default: nil, field: "PathSwitch.step")
+  }
+
+  package var wire: Warren_V1_PathSwitch.Step { Warren_V1_PathSwitch.Step(self) }
+}

@@ -1,0 +1,12 @@
+package import ClusterModel
+
+/// For a fake node that reads no backups.
+package protocol WithoutRestores: RestoreOperations {}
+
+extension WithoutRestores {
+  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) throws {
+    throw WarrenError(.unimplemented, "this fake node reads no backups")
+  }
+
+  package func switchPath(_ id: String, _ step: PathSwitchStep) -> String { "" }
+}
