@@ -60,7 +60,7 @@ extension Restic {
 
   /// From the master key, so it reveals nothing about the owner's password. It is the same every time, because restic
   /// tries at most 20 keys.
-  private func derivedPassword() async throws -> String {
+  package func derivedPassword() async throws -> String {
     struct MasterKey: Decodable { var encrypt: Data }
     let json = try await output(of: ["cat", "masterkey", "--json", "--no-lock"], timeout: Self.shortTimeout)
     let key: MasterKey = try decode(json)

@@ -8,6 +8,7 @@ package struct WorkerOperations: NodeOperations {
   let runtime: ContainerdRuntime
   private let volumes: VolumeMounter
   private let paths: PathGuard
+  private let restorer: SnapshotRestorer
   private let copies: DataCopier
   package let backups: (any BackupOperations)?
   private let cluster: ClusterRouting?
@@ -24,6 +25,7 @@ package struct WorkerOperations: NodeOperations {
     self.runtime = runtime
     self.volumes = volumes.mounter
     paths = volumes.paths
+    restorer = SnapshotRestorer(agent: agent, directories: volumes.mounter.directories)
     self.copies = copies
     self.backups = backups
     self.cluster = cluster
@@ -130,6 +132,14 @@ package struct WorkerOperations: NodeOperations {
   }
 
   package func restoreVolume(_ data: String) async throws { try await volumes.directories.trash.restore(data) }
+
+  package func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
+    try await restorer.fetch(fetch, report: report)
+  }
+
+  package func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String {
+    try await restorer.switchPath(id, step, now: now())
+  }
 
   package func listTrash(withSizes: Bool) async -> [VolumeCopy] {
     await volumes.directories.trash.list(withSizes: withSizes)

@@ -167,6 +167,19 @@ struct OperationServer: Sendable {
     case .restoreVolume(let volume):
       try await started(writer)
       try await operations.restoreVolume(volume.dataID)
+    case .fetchSnapshot(let fetch):
+      try await started(writer)
+      try await operations.fetchSnapshot(SnapshotFetch(wire: fetch)) { done, total in
+        try await writer.write(
+          .with {
+            $0.fetched.doneBytes = done
+            $0.fetched.totalBytes = total
+          })
+      }
+    case .switchPath(let request):
+      try await started(writer)
+      let note = try await operations.switchPath(request.dataID, try PathSwitchStep(wire: request.step))
+      try await writer.write(.with { $0.note = note })
     case .listTrash(let volume):
       try await started(writer)
       for copy in try await operations.listTrash(withSizes: volume.sizes) {

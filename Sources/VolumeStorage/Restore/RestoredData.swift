@@ -1,0 +1,188 @@
+import CLinux
+package import ClusterModel
+import Foundation
+import SystemPackage
+
+/// Puts fetched snapshots on a node's disks. Calls with the same id must not overlap.
+package struct RestoredData: Sendable {
+  /// Writes a snapshot's top entry into this directory.
+  package typealias Download = (_ directory: String) async throws -> Void
+
+  private let directories: VolumeDirectories
+
+  package init(directories: VolumeDirectories) { self.directories = directories }
+
+  /// Makes a volume's directory, whole or not at all.
+  package func makeVolume(_ fetch: SnapshotFetch, download: Download) async throws {
+    try await directories.make(fetch.volume.dataID, name: fetch.volume.name) { data in
+      let parent = FilePath(data).removingLastComponent().string
+      let top = try await Self.fetch(fetch, in: parent, allowsFile: Self.isPlainName(fetch.fileName), download)
+      _ = try checked(rename(top, Self.type(of: top) == S_IFDIR ? data : "\(data)/\(fetch.fileName)"))
+      try await Self.remove("\(parent)/fetched")
+      try await onOwnThread { try StoredRecord(fetch.volume).write(to: "\(parent)/record.json") }
+      try await VolumeDirectories.syncFileSystem(of: data)
+    }
+  }
+
+  /// Stages the files beside their path. After a failure, `undo` removes them.
+  /// - Parameter writers: by path, a service that writes to it now.
+  package func stagePath(_ fetch: SnapshotFetch, writers: [String: String], download: Download) async throws {
+    let staged = try await blocking(fetch.volume.path) { try prepare(fetch, writers: writers) }
+    let top = try await Self.fetch(fetch, in: staged.work, allowsFile: !staged.isMountPoint, download)
+    try await blocking(staged.path) { try staged.take(top) }
+    try await VolumeDirectories.syncFileSystem(of: staged.work)
+  }
+
+  /// The path that these staged files are for.
+  package func path(of id: String) throws -> String? { try staged(id)?.path }
+
+  /// See `RestoreOperations.switchPath`.
+  package func switchPath(_ id: String, _ step: PathSwitchStep, now: Timestamp) async throws -> String {
+    guard let staged = try staged(id) else {
+      if step != .install { return "" }
+      throw WarrenError(.notFound, "the fetched files are gone from the node; try again")
+    }
+    var text = ""
+    switch step {
+    case .install:
+      try await blocking(staged.path, staged.install)
+      return ""
+    case .undo:
+      try await blocking(staged.path, staged.undo)
+      try await Self.remove(staged.work)
+    case .finish:
+      text = try await trashReplaced(by: staged, now: now)
+    }
+    unlink(try note(id))
+    return text
+  }
+
+  private func prepare(_ fetch: SnapshotFetch, writers: [String: String]) throws -> StagedPath {
+    let path = Self.resolved(fetch.volume.path)
+    let mounts = try MountTable.current().mountPoints
+    // The top of a Btrfs subvolume is no mount point, and can be renamed.
+    let staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
+    if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
+      throw WarrenError(.failedPrecondition, "\(path) cannot be replaced; \(reason)")
+    }
+    let files = FileManager.default
+    try files.createDirectory(
+      atPath: directories.notesRoot, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try replaceFile(try note(staged.id), with: JSONEncoder().encode(staged))
+    try files.createDirectory(
+      atPath: staged.directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755])
+    _ = try checked(mkdir(staged.work, 0o700))
+    return staged
+  }
+
+  private func obstacle(
+    to staged: StagedPath, of fetch: SnapshotFetch, mounts: [String], writers: [String: String]
+  ) -> String? {
+    let path = staged.path
+    let own = [directories.root, fetch.access.repository].filter { $0.hasPrefix("/") }.map(Self.resolved)
+    if let inner = (own + mounts.filter { $0 != path }).first(where: { $0.isWithin(path) }) {
+      return "it contains \(inner), which must stay; restore it with --as NEW, and copy the files"
+    }
+    let notes = PathNotes(directories: directories).all().values.filter { $0.path == fetch.volume.path }
+    if let point = notes.max(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 })?.mountPoint, !mounts.contains(point) {
+      return "its disk is not mounted; mount one at \(point), or deploy again to use the path without it"
+    }
+    // A container could put a symbolic link where restic, as root, is about to write.
+    if let writer = writers.first(where: { staged.directory.isWithin(Self.resolved($0.key)) })?.value {
+      return "the files have to be fetched into \(staged.directory), which \(writer) writes to; "
+        + "run 'warren service stop \(writer)' first"
+    }
+    if fetch.requiresEmptyPath, Self.type(of: path) != nil, (try? StagedPath.entries(of: path))?.isEmpty != true {
+      return "it has files already; use them with 'warren volume release \(fetch.volume.name)', "
+        + "or replace them with 'warren backup restore \(fetch.volume.name)'"
+    }
+    return nil
+  }
+
+  /// - Returns: where the replaced files are; empty if there were none.
+  private func trashReplaced(by staged: StagedPath, now: Timestamp) async throws -> String {
+    let entry = "\(staged.old)/\(staged.name)"
+    let source = !staged.isMountPoint && Self.type(of: entry) == S_IFDIR ? entry : staged.old
+    var volume = VolumeCopy(dataID: staged.id, name: ClusterVolume.Origin(project: "replaced", path: staged.path).name)
+    volume.deletedAt = now
+    let subject = "the earlier files of \(staged.path)"
+    if Self.type(of: source) != nil, try !firstNames(1, in: source).isEmpty {
+      // Made empty first, because `make` deletes what it does not finish.
+      if !directories.exists(staged.id) { try await directories.make(staged.id, name: volume.name) }
+      guard rename(source, try directories.data(staged.id)) == 0 else {
+        try await directories.delete(staged.id)
+        return "\(subject) are in \(source), because the trash is on another file system; "
+          + "delete \(staged.work) when you no longer need them"
+      }
+    }
+    if directories.exists(staged.id) { try await directories.trash.add(volume) }
+    try await Self.remove(staged.work)
+    guard directories.trash.contains(staged.id) else { return "" }
+    return "\(subject) are in the trash for up to 7 days; to get them as a volume: warren volume undelete \(staged.id)"
+  }
+
+  /// - Returns: the path of the top entry. A symbolic link there would give a container any directory of the node.
+  private static func fetch(
+    _ fetch: SnapshotFetch, in parent: String, allowsFile: Bool, _ download: Download
+  ) async throws -> String {
+    let directory = "\(parent)/fetched"
+    let top = "\(directory)/\(fetch.snapshot.top)"
+    let subject = "snapshot \(fetch.snapshot.id.prefix(8))"
+    if isPlainName(fetch.snapshot.top) {
+      try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
+      try await download(directory)
+      if type(of: top) == S_IFDIR || type(of: top) == S_IFREG && allowsFile { return top }
+      if type(of: top) == S_IFREG {
+        throw WarrenError(.failedPrecondition, "\(subject) is one file, not a directory; restore it with --as NEW")
+      }
+    }
+    throw WarrenError(.dataLoss, "\(subject) holds neither a directory nor a file; choose another with --at")
+  }
+
+  /// Not cancelled with its caller, so that the next step never overlaps it.
+  private func blocking<Value: Sendable>(
+    _ path: String, _ work: @escaping @Sendable () throws -> Value
+  ) async throws -> Value {
+    do { return try await Task { try await onOwnThread(work) }.value } catch let error where !(error is WarrenError) {
+      let reason = (error as? Errno)?.description ?? error.localizedDescription
+      throw WarrenError(.failedPrecondition, "cannot replace \(path); \(reason); check its disk")
+    }
+  }
+
+  private func note(_ id: String) throws -> String {
+    _ = try directories.path(id)
+    return "\(directories.notesRoot)/\(id).restore"
+  }
+
+  private func staged(_ id: String) throws -> StagedPath? {
+    let file = try note(id)
+    guard Self.type(of: file) != nil else { return nil }
+    let staged = try? JSONDecoder().decode(StagedPath.self, from: Data(contentsOf: URL(filePath: file)))
+    if let staged, staged.id == id, staged.path.hasPrefix("/") { return staged }
+    throw WarrenError(
+      .dataLoss, "\(file) is damaged; put back what \(StagedPath.prefix)\(id)/old holds, then delete that file")
+  }
+
+  /// Follows symbolic links as far as the path exists.
+  private static func resolved(_ path: String) -> String {
+    if let real = realpath(path, nil) {
+      defer { free(real) }
+      return String(cString: real)
+    }
+    guard let name = FilePath(path).lastComponent else { return path }
+    return FilePath(resolved(FilePath(path).removingLastComponent().string)).appending(name).string
+  }
+
+  private static func type(of path: String) -> mode_t? {
+    var file = clinux_file()
+    return clinux_lstat(path, &file) ? file.mode & S_IFMT : nil
+  }
+
+  private static func isPlainName(_ name: String) -> Bool {
+    !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
+  }
+
+  private static func remove(_ path: String) async throws {
+    try await Program.run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
+  }
+}

@@ -1,0 +1,108 @@
+import CLinux
+import ClusterModel
+import Foundation
+import SystemPackage
+
+/// Restored files that wait to replace a path, on its own file system. All calls block.
+///
+///     .warren-restore-ID/new/       what is to be put into `directory`
+///     .warren-restore-ID/old/       what was taken out of it
+///     .warren-restore-ID/incoming/  `new`, renamed once all is taken out
+///
+/// Every step is a rename, and the names tell how far a switch has come, so it can be undone after a crash.
+struct StagedPath: Codable, Sendable {
+  static let prefix = ".warren-restore-"
+
+  let id: String
+  /// Without symbolic links.
+  let path: String
+  /// A mount point cannot be renamed, so its entries are replaced.
+  let isMountPoint: Bool
+
+  var name: String { FilePath(path).lastComponent?.string ?? "" }
+  var directory: String { isMountPoint ? path : FilePath(path).removingLastComponent().string }
+  var work: String { "\(directory)/\(Self.prefix)\(id)".normalisedPath }
+  var new: String { "\(work)/new" }
+  var old: String { "\(work)/old" }
+  private var incoming: String { "\(work)/incoming" }
+
+  /// - Parameter fetched: the restored directory or file.
+  func take(_ fetched: String) throws {
+    if !isMountPoint { _ = try checked(mkdir(new, 0o700)) }
+    _ = try checked(rename(fetched, isMountPoint ? new : "\(new)/\(name)"))
+    _ = try checked(mkdir(old, 0o755))
+    if isMountPoint { try Self.copyAttributes(of: path, to: old) }
+  }
+
+  func install() throws {
+    _ = try checked(access(new, F_OK))
+    try moveEntries(of: directory, to: old)
+    try mark(new, as: incoming)
+    try moveEntries(of: incoming, to: directory)
+    if isMountPoint { try Self.copyAttributes(of: incoming, to: path) }
+    try VolumeDirectories.syncBlocking([directory])
+  }
+
+  func undo() throws {
+    if access(incoming, F_OK) == 0 {
+      try moveEntries(of: directory, to: incoming)
+      if isMountPoint { try Self.copyAttributes(of: old, to: path) }
+      try mark(incoming, as: new)
+    }
+    if access(old, F_OK) == 0 { try moveEntries(of: old, to: directory) }
+  }
+
+  private func mark(_ source: String, as target: String) throws {
+    _ = try checked(rename(source, target))
+    try VolumeDirectories.syncBlocking([work])
+  }
+
+  private func moveEntries(of source: String, to target: String) throws {
+    let from = try checked(open(source, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
+    defer { close(from) }
+    let to = try checked(open(target, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
+    defer { close(to) }
+    for entry in isMountPoint ? try Self.entries(of: source) : [Array(name.utf8CString)] {
+      if renameat(from, entry, to, entry) != 0, errno != ENOENT { throw Errno(rawValue: errno) }
+    }
+    _ = try checked(fsync(to))
+    _ = try checked(fsync(from))
+  }
+
+  /// Those that hold data, as C strings: a name need not be UTF-8.
+  static func entries(of path: String) throws -> [[CChar]] {
+    guard let directory = opendir(path) else { throw Errno(rawValue: errno) }
+    defer { closedir(directory) }
+    var entries: [[CChar]] = []
+    while true {
+      errno = 0
+      guard let start = readdir(directory)?.pointer(to: \.d_name.0) else {
+        if errno == 0 { return entries }
+        throw Errno(rawValue: errno)
+      }
+      let name = String(cString: start)
+      if [".", "..", "lost+found"].contains(name) || name.hasPrefix(prefix) { continue }
+      entries.append(Array(UnsafeBufferPointer(start: start, count: strlen(start) + 1)))
+    }
+  }
+
+  /// The owner, the mode and the extended attributes.
+  private static func copyAttributes(of source: String, to target: String) throws {
+    var file = clinux_file()
+    guard clinux_lstat(source, &file) else { throw Errno(rawValue: errno) }
+    _ = try checked(chown(target, file.uid, file.gid))
+    for name in attributeNames(of: target) { lremovexattr(target, name) }
+    var value = [UInt8](repeating: 0, count: 1 << 16)
+    for name in attributeNames(of: source) {
+      let size = lgetxattr(source, name, &value, value.count)
+      guard size >= 0, lsetxattr(target, name, value, size, 0) == 0 else { throw Errno(rawValue: errno) }
+    }
+    _ = try checked(chmod(target, file.mode & 0o7777))
+  }
+
+  private static func attributeNames(of path: String) -> [[CChar]] {
+    var names = [CChar](repeating: 0, count: 1 << 16)
+    let size = llistxattr(path, &names, names.count)
+    return names.prefix(max(size, 0)).split(separator: 0).map { Array($0) + [0] }
+  }
+}

@@ -1,0 +1,96 @@
+import ClusterModel
+import NIOConcurrencyHelpers
+import Restic
+import VolumeStorage
+
+/// The node's side of a restore. See `RestoreOperations`.
+struct SnapshotRestorer: Sendable {
+  private let agent: Agent
+  private let data: RestoredData
+  private let clock: any Clock<Duration>
+  /// A new leader's call may arrive while the old one's is still ending.
+  private let busy = NIOLockedValueBox<Set<String>>([])
+
+  private static let pollInterval = Duration.milliseconds(200)
+
+  init(agent: Agent, directories: VolumeDirectories, clock: any Clock<Duration> = .continuous) {
+    self.agent = agent
+    self.clock = clock
+    data = RestoredData(directories: directories)
+  }
+
+  func fetch(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
+    let download: RestoredData.Download = { try await self.download(fetch, into: $0, report: report) }
+    if fetch.volume.path.isEmpty { return try await data.makeVolume(fetch, download: download) }
+    try await exclusively(fetch.volume.dataID) {
+      var writers: [String: String] = [:]
+      for task in try await activeTasks() {
+        for path in task.spec.writtenPaths + task.volumes.compactMap(\.hostPath) { writers[path] = task.serviceName }
+      }
+      try await data.stagePath(fetch, writers: writers, download: download)
+    }
+  }
+
+  func switchPath(_ id: String, _ step: PathSwitchStep, now: Timestamp) async throws -> String {
+    try await exclusively(id) {
+      // The managers count a task as ended as soon as its node is down.
+      while step == .install, let path = try data.path(of: id),
+        try await activeTasks(onlyUnwanted: true).contains(where: {
+          $0.spec.writtenPaths.contains(where: path.overlaps)
+        })
+      {
+        try await clock.sleep(for: Self.pollInterval)
+      }
+      return try await data.switchPath(id, step, now: now)
+    }
+  }
+
+  /// The services on this disk go on writing, so it must not be filled.
+  private func download(_ fetch: SnapshotFetch, into directory: String, report: @escaping FetchReport) async throws {
+    do {
+      let restic = Restic(fetch.access, .volumes)
+      let total = max(try await restic.size(of: fetch.snapshot), 0)
+      let reserve = Int64(min((DiskSpace(of: directory)?.totalBytes ?? 0) / 50, 256 << 20))
+      let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
+      let before = max(room(), 0)
+      let full = WarrenError(
+        .resourceExhausted,
+        "it needs \(ByteCount.text(total)) beside the present data, and the disk has room for "
+          + "\(ByteCount.text(before)); free some space (see: warren volume list --deleted), or use --node")
+      guard total <= before else { throw full }
+      try await withCancellation(
+        when: {
+          while case let left = room(), left >= 0 {
+            try await report(min(max(before - left, 0), total), total)
+            try await clock.sleep(for: Self.pollInterval)
+          }
+          return full
+        },
+        { try await restic.restore(fetch.snapshot, into: directory) })
+    } catch let error as WarrenError where [.unavailable, .conflict].contains(error.code) {
+      // The leader would take these for a lost session, and try again.
+      throw WarrenError(.failedPrecondition, error.message)
+    }
+  }
+
+  private func activeTasks(onlyUnwanted: Bool = false) async throws -> [ClusterTask] {
+    while await !agent.hasRecovered { try await clock.sleep(for: Self.pollInterval) }
+    return await agent.activeTasks(onlyUnwanted: onlyUnwanted)
+  }
+
+  private func exclusively<Value>(_ id: String, _ body: () async throws -> Value) async throws -> Value {
+    while !busy.withLockedValue({ $0.insert(id).inserted }) { try await clock.sleep(for: Self.pollInterval) }
+    defer { busy.withLockedValue { _ = $0.remove(id) } }
+    return try await body()
+  }
+}
+
+extension Agent {
+  fileprivate func activeTasks(onlyUnwanted: Bool) -> [ClusterTask] {
+    let active = supervisors.values.filter { supervisor in
+      let status = outbox.latest(of: supervisor.id)
+      return status?.isStopped != true && status?.state.isTerminal != true
+    }
+    return active.filter { !onlyUnwanted || $0.isUnwanted && $0.container != nil }.map(\.firstTask)
+  }
+}
