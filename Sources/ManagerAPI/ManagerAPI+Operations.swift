@@ -70,7 +70,7 @@ extension ManagerAPI {
     return try .with { $0.operation = answer(try store.view.findOperation(request.id)) }
   }
 
-  private func start(
+  func start(
     _ method: String, requestID: String, _ body: (inout StoreTransaction) throws -> [OperationID]
   ) async throws -> [Warren_V1_Operation] {
     let ids = try await store.update { transaction in

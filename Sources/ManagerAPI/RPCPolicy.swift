@@ -67,6 +67,8 @@ struct RPCPolicy: Sendable {
     "DeleteStacks": RPCPolicy(.admins),
     "StartVolumeMove": RPCPolicy(.admins),
     "StartDrain": RPCPolicy(.admins),
+    // The leader is the manager that has to reach the repository.
+    "StartRestore": RPCPolicy(.admins, .forwardedToLeader),
     "CancelOperation": RPCPolicy(.admins),
     // Only the leader knows how far a copy is.
     "GetOperation": RPCPolicy(.admins, .forwardedToLeader),

@@ -9,6 +9,6 @@ struct BackupCommand: AsyncParsableCommand {
       "warren backup list"),
     subcommands: [
       BackupAdd.self, BackupUpdate.self, BackupRunCommand.self, BackupList.self, BackupSnapshots.self,
-      BackupCheck.self, BackupDelete.self,
+      BackupRestore.self, BackupCheck.self, BackupDelete.self,
     ])
 }

@@ -72,7 +72,7 @@ package struct DataPlan: Sendable {
     var findings: [Finding] = []
     for service in ids.compactMap(transaction.view.service) {
       for data in resolver.data(of: service) {
-        guard var record = transaction.view.volume(data.record.id), record.isPath,
+        guard var record = transaction.view.volume(data.record.id), record.isPath, record.hold == nil,
           service.spec.task.container.mount(at: data.target)?.createsSource == true,
           survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
         else { continue }
@@ -121,6 +121,7 @@ extension DataPlan {
 
   /// Forgets a path, so that its users start on another node. The files stay where they are.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if record.hold == .lost { return [try transaction.releaseLost(path: record, now: now)] }
     if let origin = record.origin {
       let path = origin.path.isEmpty ? "PATH" : origin.path
       throw WarrenError(

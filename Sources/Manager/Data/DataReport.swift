@@ -108,6 +108,9 @@ struct DataReport {
   private func state(of data: MountedData) -> Finding {
     let record = data.record
     let start = "\(data.mountText) is \(record.placeText)"
+    if record.hold == .lost {
+      return record.finding(.dataMissing, "\(start), which waits for its data; see: warren backup restore --lost")
+    }
     let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     if !record.options.isEmpty {
       if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {

@@ -51,7 +51,9 @@ struct DataUpkeep: Sendable {
   }
 
   private func verify() async throws -> Bool {
-    guard let cluster = store.view.cluster, cluster.verifiesData || cluster.restoration != nil else { return true }
+    guard let cluster = store.view.cluster,
+      cluster.verifiesData || cluster.restoration != nil || store.view.volumes.contains(where: { $0.hold == .lost })
+    else { return true }
     if cluster.verifiesData { try await awaitWorkers() }
     let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
     let repair = RecordRepair(

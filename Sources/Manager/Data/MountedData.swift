@@ -102,7 +102,7 @@ struct MountResolver {
     anonymous[service.spec.name.lowercased()]?.first { $0.owner?.slot == slot }?.nodeID
   }
 
-  private func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
+  func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
     if let path = mount.dataPath { return paths.claims(of: service.spec.name, slot: slot, on: path) }
     let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
     guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }

@@ -91,8 +91,13 @@ struct RecordRepair {
 
   /// - Parameter record: it is stored only if a node has its data.
   private func repair(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
-    guard !record.isPath, record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     var record = record
+    // Its node was taken for lost, and has come back with it.
+    if record.hold == .lost, survey.copy(of: record) != nil, !survey.lacks(record) {
+      record.hold = nil
+      try transaction.put(record)
+    }
+    guard !record.isPath, record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     let view = transaction.view
     let own = survey.lacks(record) ? nil : survey.copy(of: record)
     if own != nil, !record.hasData, occasion != .deploy || view.tasks(using: [record]).isEmpty {

@@ -126,7 +126,7 @@ struct RelativePaths {
     if record.nodeID == plan.localNode, record.path == use.source { return false }
     // The checkout has been moved with the data in it, or has been replaced by this one.
     let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
-    return use.mount.usesLocal || isMoved
+    return use.mount.usesLocal || isMoved && record.hold == nil
   }
 
   /// The directory stays known as an absolute path, which the plan then reports as left behind.

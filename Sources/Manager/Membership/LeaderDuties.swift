@@ -83,7 +83,8 @@ package final class LeaderDuties: Service {
     let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
     let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
     let context = OperationContext(
-      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity)
+      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity,
+      backups: RestoreSources(sealer: sealer))
     let alerts = AlertLoop(
       store: store, term: leadership.term, reader: conditionReader, sender: alertSender,
       confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes },

@@ -8,6 +8,7 @@ struct OperationContext: Sendable {
   let nodes: VolumeCopier
   let activity: OperationActivity
   var clock: any Clock<Duration> = .continuous
+  var backups = RestoreSources(sealer: .unavailable)
 
   /// For what no watch reports: sessions of nodes, and readers of exports.
   static let pollInterval = Duration.milliseconds(100)

@@ -33,6 +33,7 @@ struct OperationRunner: Sendable {
       do {
         if failure == nil { failure = try await attempt(id) }
         try await context.update { try $0.abandonAttempt(of: id) }
+        try await context.settlePaths(of: id)
         try await context.collectGarbage(of: id)
         if try await context.update({ try $0.finish(id, error: failure) }) { break }
       } catch {
@@ -78,6 +79,11 @@ struct OperationRunner: Sendable {
     case .drainNode: try await VolumeMover(context: context, id: operation.id).drainNode()
     case .exportVolume: try await ExportStop.hold(operation, context)
     case .deleteStack, .pruneStack: try await cleanUpStack(operation.id)
+    case .restoreBackup:
+      guard let request = operation.restore else {
+        throw WarrenError(.dataLoss, "the restore has no subject; repeat it")
+      }
+      try await BackupRestorer(context: context, id: operation.id, request: request).run()
     }
   }
 
@@ -117,7 +123,9 @@ extension OperationContext {
         guard var operation = transaction.view.operation(id) else { return }
         operation.garbage.removeAll { $0 == location }
         let volume = ObjectName(.volume, location.volume)
-        if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
+        if result == .trashed, operation.kind == .restoreBackup {
+          operation.findings.append(Finding(.kept, volume, on: location.node, text: location.note(on: result)))
+        } else if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
           operation.findings[index].text += "; to undo that: warren volume undelete \(location.volume)"
         }
         if case .left = result {

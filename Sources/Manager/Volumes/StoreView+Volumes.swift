@@ -84,6 +84,7 @@ extension StoreView {
   /// Whether a directory is a volume's, or is about to become one.
   package func knows(data: String, on node: NodeID) -> Bool {
     volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
+      || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
       || tasks(onNode: node).contains { !$0.status.state.isTerminal && $0.uses(data: data) }
   }
 

@@ -20,6 +20,10 @@ final class FakeDisks: Sendable {
     var waitingCalls = 0
     var importError: WarrenError?
     var corruptsImports = false
+    /// The content of a snapshot is its id.
+    var snapshots: [BackupSnapshot] = []
+    /// Like `n1 install`.
+    var pathSteps: [String] = []
   }
 
   let state = NIOLockedValueBox(State())
@@ -28,6 +32,12 @@ final class FakeDisks: Sendable {
     VolumeCopier { node in
       self.state.withLockedValue { $0.disconnected.contains(node) } ? nil : Disk(node: node, disks: self)
     }
+  }
+
+  var backups: RestoreSources {
+    RestoreSources(
+      access: { BackupAccess(repository: $0.repository, password: "secret") },
+      snapshots: { _ in self.state.withLockedValue { $0.snapshots } })
   }
 
   func change(_ body: (inout State) -> Void) { state.withLockedValue(body) }
@@ -81,6 +91,19 @@ final class FakeDisks: Sendable {
         state.directories[node, default: [:]][volume.dataID] = Directory(name: volume.name, content: content)
       }
       return []
+    }
+
+    func fetchSnapshot(_ fetch: SnapshotFetch, report: @escaping FetchReport) async throws {
+      if fetch.volume.path.isEmpty {
+        _ = try await importVolume(VolumeImport(fetch.volume)) { try await $0(Array(fetch.snapshot.id.utf8)) }
+      }
+      try await begin("fetch")
+    }
+
+    func switchPath(_ id: String, _ step: PathSwitchStep) async throws -> String {
+      disks.change { $0.pathSteps.append("\(node) \(step)") }
+      try await begin("\(step)")
+      return ""
     }
 
     func checksum(ofVolume data: String) async throws -> String {

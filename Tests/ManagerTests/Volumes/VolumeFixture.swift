@@ -46,7 +46,8 @@ struct VolumeFixture: Sendable {
   /// One leadership: operations are carried out while `body` runs, and are cut off when it returns.
   @discardableResult
   func leading<Result>(_ body: () async throws -> Result) async throws -> Result {
-    let context = OperationContext(store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock)
+    let context = OperationContext(
+      store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock, backups: disks.backups)
     return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { await OperationRunner(context: context, logger: APIFixture.logger).run() }
       defer { group.cancelAll() }

@@ -1,0 +1,35 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func startRestore(
+    request: Warren_V1_StartRestoreRequest, context: ServerContext
+  ) async throws -> Warren_V1_StartRestoreResponse {
+    let view = try await currentView()
+    try FeatureLevel.safeguards.require(ofManagersAmong: view.nodes)
+    var restore = try RestoreRequest(wire: request.restore)
+    try restore.validate()
+    restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
+    var plan: RestorePlan?
+    // A repeated request is answered from its record.
+    if view.request(Identifier(request.requestID)) == nil {
+      let listing = try await context.whileConnected { [restore] in
+        try await RestoreSources(sealer: sealer).list(for: restore, in: view)
+      }
+      if restore.scope != .lost { plan = try RestorePlan(restore, from: listing, in: store.view) }
+    }
+    var response = Warren_V1_StartRestoreResponse()
+    response.findings = plan?.findings.map(\.wire) ?? []
+    response.choices = plan?.choices.mapValues(\.rawValue) ?? [:]
+    if request.dryRun { return response }
+    let operations = try await start("StartRestore", requestID: request.requestID) {
+      [try $0.startRestore(restore, plan: plan)]
+    }
+    response.operation = operations.first ?? .init()
+    return response
+  }
+}
