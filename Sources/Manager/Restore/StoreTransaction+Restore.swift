@@ -82,8 +82,9 @@ extension StoreTransaction {
   }
 
   /// Ends the hold on a path and on those inside it, which are on this node from now on.
-  private mutating func settle(path outer: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp) throws
-  {
+  private mutating func settle(
+    path outer: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp
+  ) throws {
     for var record in view.volumes where record.isInside(outer) {
       try moveUsers(of: record, to: node, isRelative: outer.origin != nil, now: now)
       record.nodeID = node

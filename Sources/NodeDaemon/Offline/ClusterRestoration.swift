@@ -8,18 +8,28 @@ import WarrenAPI
 
 /// `cluster restore`: makes the data directory of a single manager from a backup.
 package struct ClusterRestoration: Sendable {
-  let file: String
+  package enum Source: Sendable {
+    /// A path, or `-` for standard input.
+    case file(String)
+    case repository(RestoreRepository)
+  }
+
+  let source: Source
   let force: Bool
   let options: DaemonInvocation
 
-  package init(file: String, force: Bool, options: DaemonInvocation) {
-    self.file = file
+  package init(from source: Source, force: Bool, options: DaemonInvocation) {
+    self.source = source
     self.force = force
     self.options = options
   }
 
   package func run() async throws {
-    let backup = try read()
+    let backup =
+      switch source {
+      case .file(let file): try read(file)
+      case .repository(let repository): try await repository.readState()
+      }
     let before = try backup.view()
     let directory = DataDirectory(options.dataDir)
     let keys = try backup.sealingKeys()
@@ -29,11 +39,15 @@ package struct ClusterRestoration: Sendable {
     settings.chooseSubnet(beside: before.cluster?.range)
     let nodeID = try DaemonConfiguration.nodeID(options.nodeID ?? hostname)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings, hostname: hostname)
-    if let taken = before.node(nodeID), !taken.roles.contains(.manager) {
+    if let taken = before.node(nodeID), !taken.roles.contains(.manager), expectsWorkers {
       throw WarrenError(.alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
     }
     let refounding = Refounding(manager: nodeID, runsContainers: configuration.runsContainers, now: .now, backup: backup.madeAt)
-    let after = try refounding(before)
+    var after = try refounding(before)
+    var remarks: [String] = []
+    if case .repository(let repository) = source {
+      remarks = try await repository.prepare(&after, before: before, on: try configuration.node(), keys: keys)
+    }
     let identity = LogIdentity(clusterID: backup.cluster, nodeID: nodeID, memberID: refounding.founder(of: before))
     let beginning = LogBeginning(
       identity: identity, state: try StoredState.snapshot(of: after), index: after.index, term: max(backup.header.term, 1))
@@ -48,10 +62,14 @@ package struct ClusterRestoration: Sendable {
     directory.security.hasJoined()
     // The last step: before it the directory holds no node, and the command can be given again.
     try LogDatabase.found(beginning, dataDirectory: directory.path)
-    options.console.write(Self.text(backup, configuration, givenUp: givenUp.map(\.id)))
+    options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks))
   }
 
-  private func read() throws -> Backup {
+  private var expectsWorkers: Bool {
+    if case .repository(let repository) = source { repository.keepsWorkers } else { true }
+  }
+
+  private func read(_ file: String) throws -> Backup {
     let descriptor = file == "-" ? 0 : open(file, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else {
       let code: WarrenError.Code = errno == ENOENT ? .notFound : .failedPrecondition
@@ -90,18 +108,24 @@ package struct ClusterRestoration: Sendable {
     }
   }
 
-  private static func text(_ backup: Backup, _ configuration: DaemonConfiguration, givenUp: [NodeID]) -> String {
-    """
-    ✓ Cluster restored: \(backup.header.clusterID)
-      As of: \(backup.header.madeAt.rfc3339), entry \(backup.header.index), by \(backup.header.nodeID)
-      Node ID: \(configuration.nodeID)
-      Managers given up: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
+  private func text(
+    _ backup: Backup, _ configuration: DaemonConfiguration, givenUp: [NodeID], remarks: [String]
+  ) -> String {
+    let afterStart =
+      expectsWorkers
+      ? "on each worker, unless this machine has the name or address of a manager of before:\n"
+        + "    warren worker start --manager \(configuration.apiAddress)"
+      : "the data then comes back by itself; to follow that:\n    warren backup restore --lost"
+    return """
+      ✓ Cluster restored: \(backup.header.clusterID)
+        As of: \(backup.header.madeAt.rfc3339), entry \(backup.header.index), by \(backup.header.nodeID)
+        Node ID: \(configuration.nodeID)
+        Managers given up: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
+      \(remarks.map { "  \($0)\n" }.joined())
+      Next steps:
+        warren start --data-dir \(configuration.dataDirectory)
+        \(afterStart)
 
-    Next steps:
-      warren start --data-dir \(configuration.dataDirectory)
-      on each worker, unless this machine has the name or address of a manager of before:
-        warren worker start --manager \(configuration.apiAddress)
-
-    """
+      """
   }
 }

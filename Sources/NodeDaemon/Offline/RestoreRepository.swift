@@ -1,0 +1,89 @@
+package import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import Manager
+import NIOConcurrencyHelpers
+import Restic
+import WarrenAPI
+
+/// The repository that `cluster restore --from` reads.
+package struct RestoreRepository: Sendable {
+  private let access: BackupAccess
+  /// Later snapshots are ignored.
+  package var at: Timestamp?
+  /// Needed if the repository has the backups of several.
+  package var cluster: ClusterID?
+  package var keepsWorkers = false
+
+  package init(_ access: BackupAccess) { self.access = access }
+
+  func readState() async throws -> Backup {
+    let restic = Restic(access, .cluster)
+    let snapshot = try choose(among: try await restic.reachableSnapshots())
+    let reader = NIOLockedValueBox(BackupReader("snapshot \(snapshot.id.prefix(8))", keepsState: true))
+    try await restic.dump(snapshot) { piece in try reader.withLockedValue { try $0.add(piece) } }
+    return try reader.withLockedValue { try $0.finish() }
+  }
+
+  /// Makes the refounded state restore its data from here when it starts.
+  /// - Returns: what happens next, and what the owner has to do.
+  func prepare(
+    _ view: inout StoreView, before: StoreView, on node: ClusterNode, keys: SealingKeyring
+  ) async throws -> [String] {
+    let destination = try await destination(in: view, sealer: SecretSealer { keys })
+    view.rewrite(destination)
+    var request = RestoreRequest(.lost)
+    request.at = at
+    // Other stacks have their backups in other destinations.
+    if destination.stack.isEmpty { request.destination = destination.name }
+    let loss = MachineLoss(node: node, keepsWorkers: keepsWorkers, request: request)
+    view = loss(view, before: before)
+    let lost = view.volumes.filter { $0.hold == .lost }.map(\.name).sorted()
+    let images = view.images.map(\.id.rawValue).sorted()
+    let lists: KeyValuePairs = [
+      "Takes the place of": loss.predecessor(in: before).map { [$0.id.rawValue] } ?? [],
+      "Data to restore after the start": lost,
+      "Services that need another node": loss.excludedServices(in: view),
+      "Images to load or build again": keepsWorkers ? [] : images,
+    ]
+    return lists.filter { !$0.value.isEmpty }.map { "\($0.key): \($0.value.joined(separator: ", "))" }
+  }
+
+  /// - Parameter snapshots: oldest first.
+  private func choose(among snapshots: [BackupSnapshot]) throws(WarrenError) -> BackupSnapshot {
+    var newest: [ClusterID: BackupSnapshot] = [:]
+    for snapshot in snapshots where snapshot.kind == .state && snapshot.isUsable(at: at) {
+      if cluster == nil || snapshot.cluster == cluster { newest[snapshot.cluster] = snapshot }
+    }
+    if newest.count == 1, let snapshot = newest.values.first { return snapshot }
+    if newest.isEmpty {
+      throw WarrenError(
+        .notFound,
+        "\(access.repository) has no such backup of a cluster's state; check --at and --cluster against "
+          + "'restic snapshots' of \(Restic(access, .cluster).repository)")
+    }
+    let clusters = newest.values.sorted { $0.time > $1.time }.map { "\($0.cluster) (\($0.time.wire.rfc3339))" }
+    throw WarrenError(
+      .invalidArgument,
+      "\(access.repository) has the backups of several clusters: \(clusters.joined(separator: ", ")); "
+        + "choose one with --cluster")
+  }
+
+  /// The stored destination with this location and these credentials: the repository may have been moved, or given new
+  /// keys. The nodes' password identifies it, since that follows from its master key.
+  private func destination(in view: StoreView, sealer: SecretSealer) async throws -> BackupDestination {
+    var password = try await Restic(access, .cluster).derivedPassword()
+    let same = view.backupDestinations.filter { (try? sealer.access(to: $0))?.node.password == password }
+    let known = same.first { $0.repository == access.repository } ?? same.min { $0.name < $1.name }
+    if known == nil { password = try await Restic.prepare(access, creating: false) }
+    let id = BackupDestination.ID.random()
+    var destination = known ?? BackupDestination(id: id, name: "restored-\(id.rawValue.prefix(6))", repository: "")
+    if known == nil { destination.meta.createdAt = .now }
+    destination.repository = access.repository
+    let credentials = BackupCredentials(owner: access, nodePassword: password)
+    // Fails now, and not after the start, if only the state has been copied here.
+    _ = try await Restic(credentials.node, .volumes).reachableSnapshots()
+    destination.sealedCredentials = try sealer.seal(credentials, in: view)
+    return destination
+  }
+}
