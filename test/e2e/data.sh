@@ -70,7 +70,7 @@ has() { eventually 30 prints "$1" "cd $2 && { cat marker 2>/dev/null || echo non
 copies() {
   local host
   for host in h2 h3; do
-    grep -rlsx --include marker -- "$1" "$(disk $host)"/{srv,warren/volumes} |
+    grep -rlsx --include marker --exclude-dir "*.copy" -- "$1" "$(disk $host)"/{srv,warren/volumes} |
       sed -E "s|.*\.trash/data/.*|$host:trash|; s|.*/disk/warren/.*|$host:volume|; s|.*/disk/srv/.*|$host:path|" || true
   done | sort | xargs
 }
