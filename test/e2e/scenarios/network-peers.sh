@@ -14,7 +14,8 @@ check "a service" service web --constraint node.id==h3 --publish 8088:80,mode=me
 check "a client" service client --constraint node.id==h2 --publish 8089:80
 check "which reaches it" eventually 30 reaches h2 client web
 vip=$(virtual_ip web)
-check "and so does the client's node" gets h2 "$vip"
+check "a service that publishes nothing" service private --constraint node.id==h3
+check "is reached by the other node at its virtual IP" eventually 10 gets h2 "$(virtual_ip private)"
 check "a mesh port is held on a node without its task" on h2 sh -c 'ss -ltn | grep :8088'
 
 echo "  -- an internal network"
@@ -32,13 +33,6 @@ for target in 10.250.0.12:8088 10.250.0.12:8089 10.250.0.12:8000 "${near%.*}.1:8
   check "the internal one does not" not asks db "$target"
 done
 check "nor the other node" not asks db "${far%.*}.1:8000"
-
-echo "  -- deleted links"
-for change in "link set warren-mesh down" "route flush dev warren-mesh" "link delete warren-mesh" \
-  "link delete warren0"; do
-  check "ip $change" on h2 sh -c "ip $change"
-  check "is undone" eventually 40 reaches h2 client web
-done
 
 echo "  -- without a manager"
 www=/proc/$(running web '.[0].status.pid')/root/www
@@ -66,3 +60,10 @@ echo "        after $(($(now_ms) - died)) ms"
 check "new ones are refused" is_refused reaches h2 client web
 fleet_heal h3
 check "until the node is back" eventually 60 reaches h2 client web
+
+echo "  -- deleted links"
+for change in "link set warren-mesh down" "route flush dev warren-mesh" "link delete warren-mesh" \
+  "link delete warren0"; do
+  check "ip $change" on h2 sh -c "ip $change"
+  check "is undone" eventually 40 reaches h2 client web
+done
