@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""alert-receiver.py PORT FILE: a mock of the services that take alerts, and of a proxy in front of them.
+"""alert-receiver.py PORT FILE [KEY_AND_CERTIFICATE]: a mock of the services that take alerts, and of a proxy.
 
 The first part of a path says which service it plays. Each request becomes a line of JSON in FILE. A request that breaks
 the service's documented rules, or whose text the service would interpret, gets status 400.
@@ -7,6 +7,7 @@ the service's documented rules, or whose text the service would interpret, gets 
 
 import json
 import re
+import ssl
 import sys
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -83,5 +84,9 @@ class Receiver(BaseHTTPRequestHandler):
 
 
 server = ThreadingHTTPServer(("", int(sys.argv[1])), Receiver)
+if len(sys.argv) > 3:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(sys.argv[3])
+    server.socket = context.wrap_socket(server.socket, server_side=True)
 with open(sys.argv[2], "a"):
     server.serve_forever()

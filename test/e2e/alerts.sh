@@ -4,10 +4,13 @@ machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
 
+# start_receiver HOST [PORT KEY_AND_CERTIFICATE]
 start_receiver() {
-  on "$1" setsid python3 "$E2E/alert-receiver.py" 8000 "$log/requests" </dev/null >"$log/receiver.out" 2>&1 &
+  local port=${2:-8000}
+  on "$1" setsid python3 "$E2E/alert-receiver.py" "$port" "$log/requests" "${@:3}" \
+    </dev/null >>"$log/receiver.out" 2>&1 &
   disown
-  eventually 30 test -e "$log/requests"
+  eventually 30 on "$1" bash -c ": </dev/tcp/127.0.0.1/$port"
 }
 # received SERVICE FILTER: the jq filter holds for the list of that service's requests.
 received() { jq -s --arg service "$1" 'map(select(.service == $service))' "$log/requests" | holds "$2"; }

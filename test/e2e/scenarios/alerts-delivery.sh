@@ -5,7 +5,14 @@
 source "$E2E/alerts.sh"
 fleet_up h1 h2
 check "a receiver listens" start_receiver h2
-program_on() { echo env HTTP_PROXY=http://h2:8000 NO_PROXY=h2:8000,h2:8001 "$WARREN"; }
+for port in 8443 8444; do
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$port" \
+    -addext subjectAltName=DNS:h2 -keyout "$log/$port.pem" -out "$log/$port.crt" 2>/dev/null
+  cat "$log/$port.crt" >>"$log/$port.pem"
+  check "and one with TLS" start_receiver h2 $port "$log/$port.pem"
+done
+on h1 mount --bind "$log/8443.crt" /etc/ssl/certs/ca-certificates.crt
+program_on() { echo env HTTP_PROXY=http://h2:8000 NO_PROXY=h2:8000,h2:8001,h2:8443,h2:8444 "$WARREN"; }
 check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 add() { w h1 alert add "$1" "http://h2:8000/$1/HOOKSECRET" "${@:2}"; }
 
@@ -30,9 +37,10 @@ tries() {
   w h1 alert delete trial && return $code
 }
 check "a closed port fails" fails 1 'cannot be reached' tries http://h2:8001
-check "so does a server without TLS" fails 1 'not delivered' tries https://h2:8000
+check "so does an untrusted certificate" fails 1 'not trusted' tries https://h2:8444
 check "and a redirect" fails 1 'status 307' tries http://h2:8000/moved
 check "which is not followed" received followed 'length == 0'
+check "a trusted certificate works" tries https://h2:8443/tls
 check "a server behind the proxy is reached" tries http://h2:8002/proxied
 check "through it" received proxied 'map(.tunnel) == ["h2:8002"]'
 
