@@ -11,7 +11,7 @@ enum Conditions {
     ]
   }
 
-  /// - Returns: the critical ones first, then the oldest.
+  /// - Returns: the critical ones first.
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
     let silenced = Set(view.silences(at: inputs.now).map(\.subject))
@@ -28,7 +28,7 @@ enum Conditions {
       condition.detail = condition.detail.clipped(toBytes: 700)
       conditions.append(condition)
     }
-    return conditions.sorted { ($1.severity.rawValue, $0.since, $0.id) < ($0.severity.rawValue, $1.since, $1.id) }
+    return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
   }
 
   /// Whether a condition may have left the list only because its node went down.
@@ -53,6 +53,9 @@ enum Conditions {
 }
 
 extension Condition {
+  /// A shortened list must still show a lost quorum or node, which may be the cause of the rest.
+  fileprivate var rank: Int { (severity == .critical ? 0 : 3) + (subject == .cluster ? 0 : subject.isNode ? 1 : 2) }
+
   fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
     func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
     if silenced.contains(.cluster) || silenced.contains(subject) { return true }

@@ -135,6 +135,12 @@ import Testing
     #expect(site.kinds == ["no-quorum"])
   }
 
+  @Test mutating func aLostQuorumComesBeforeOlderConditions() throws {
+    try site.crash(times: 3)
+    site.raft.leader = .none
+    #expect(site.kinds == ["no-quorum", "crash-loop"])
+  }
+
   @Test mutating func whatNodesReport() throws {
     try site.cluster.addNode("n2")
     var faults = NodeFaults()
