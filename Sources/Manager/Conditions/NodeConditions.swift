@@ -44,24 +44,27 @@ enum NodeConditions {
     if let problem = view.networkProblem(of: node) {
       found.append(node.warning("outside-network", "is outside the cluster network", detail: problem))
     }
-    // A path that both ends report belongs to the node with the lower id.
-    let peers = node.reportedFaults.unreachablePeers.compactMap(view.node).filter {
-      $0.state == .ready && !($0.id < node.id && $0.reportedFaults.unreachablePeers.contains(node.id))
-    }.map(\.id)
-    if node.reportedFaults.isMeshDown {
-      found.append(node.warning("mesh-broken", "cannot use its WireGuard device"))
-    } else if !peers.isEmpty {
-      var condition = node.warning(
-        "mesh-broken", "cannot reach \(peers.abridgedList) over the mesh",
-        next: "warren network peers --node \(node.id)")
-      condition.nodes += peers
-      found.append(condition)
-    }
+    if let broken = brokenPaths(of: node, in: view) { found.append(broken) }
     for index in found.indices {
       let running = view.tasks(onNode: node.id).filter { $0.desiredState == .running }
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
     return found
+  }
+
+  private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {
+    // A single worker needs no mesh, and managers without containers do not open theirs for it.
+    guard view.nodes.contains(where: { $0.id != node.id && $0.roles.contains(.worker) }) else { return nil }
+    if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
+    // A path that both ends report belongs to the node with the lower id.
+    let peers = node.reportedFaults.unreachablePeers.compactMap(view.node).filter {
+      $0.state == .ready && !($0.id < node.id && $0.reportedFaults.unreachablePeers.contains(node.id))
+    }.map(\.id)
+    if peers.isEmpty { return nil }
+    var condition = node.warning(
+      "mesh-broken", "cannot reach \(peers.abridgedList) over the mesh", next: "warren network peers --node \(node.id)")
+    condition.nodes += peers
+    return condition
   }
 }
 

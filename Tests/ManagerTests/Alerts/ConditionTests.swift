@@ -155,6 +155,17 @@ import Testing
     #expect(site.kinds == ["node-down"])
   }
 
+  @Test mutating func aSingleWorkerNeedsNoRelay() throws {
+    try site.cluster.addNode("m1")
+    try site.change(node: "m1") { $0.roles = [.manager] }
+    var faults = NodeFaults()
+    faults.unreachablePeers = ["m1"]
+    try site.cluster.update { try $0.record(faults, of: "n1") }
+    #expect(site.kinds.isEmpty)
+    try site.cluster.addNode("n2")
+    #expect(site.kinds == ["mesh-broken"])
+  }
+
   @Test mutating func aContextExpiresUnlessItIsExportedAgain() throws {
     let authority = try CertificateAuthority.create(cluster: "c", now: site.cluster.now)
     func export(_ name: String, days: Int) throws {
