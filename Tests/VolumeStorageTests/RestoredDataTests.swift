@@ -40,16 +40,17 @@ import Testing
     try await scratch.shell("cd srv/db; echo -n $(stat -c %u:%a .; grep . *)")
   }
 
-  @Test(arguments: [false, true]) func theReplacedFilesOfAPathAreKept(isMountPoint: Bool) async throws {
+  @Test(arguments: [false, true]) func theReplacedFilesOfAPathGoToTheTrash(isMountPoint: Bool) async throws {
+    if isMountPoint { try await scratch.useSmallDisk() }
     try await makePath(isMountPoint: isMountPoint)
     defer { unmount() }
     try await stage()
     #expect(try await content() == "0:755 a:old b:old")
     try await step(.install)
-    #expect(try await step(.finish).contains(isMountPoint ? "another file system" : "volume undelete r1"))
+    #expect(try await step(.finish).contains("volume undelete r1"))
     try await step(.undo)
     #expect(try await content() == "70:750 a:new c:new")
-    let kept = isMountPoint ? "srv/db/.warren-restore-r1/old" : "volumes/r1.trash/data"
+    let kept = "volumes/r1.trash/data"
     #expect(try await scratch.shell("cat \(kept)/a \(kept)/b; ls -A srv") == "old\nold\ndb\n")
   }
 
@@ -72,6 +73,16 @@ import Testing
     #expect(try await content() == "0:755 a:old b:old")
     #expect(try await scratch.shell("find . -name '*restore*'").isEmpty)
     await #expect(throws: WarrenError.self) { try await step(.install) }
+  }
+
+  @Test func replacedFilesThatDoNotFitTheTrashStay() async throws {
+    try await scratch.useSmallDisk()
+    try await makePath(isMountPoint: false)
+    try await scratch.shell("head -c 900000 /dev/urandom >srv/db/large")
+    try await stage()
+    try await step(.install)
+    #expect(try await step(.finish).contains("srv/.warren-restore-r1/old/db"))
+    #expect(try await scratch.shell("ls srv/.warren-restore-r1/old/db; ls volumes") == "a\nb\nlarge\n")
   }
 
   @Test func aPathMayBeAFileBehindALink() async throws {

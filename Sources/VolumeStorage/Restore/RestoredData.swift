@@ -60,7 +60,6 @@ package struct RestoredData: Sendable {
   private func prepare(_ fetch: SnapshotFetch, writers: [String: String]) throws -> StagedPath {
     let path = Self.resolved(fetch.volume.path)
     let mounts = try MountTable.current().mountPoints
-    // The top of a Btrfs subvolume is no mount point, and can be renamed.
     let staged = StagedPath(id: fetch.volume.dataID, path: path, isMountPoint: mounts.contains(path))
     if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
       throw WarrenError(.failedPrecondition, "\(path) cannot be replaced; \(reason)")
@@ -106,19 +105,35 @@ package struct RestoredData: Sendable {
     var volume = VolumeCopy(dataID: staged.id, name: ClusterVolume.Origin(project: "replaced", path: staged.path).name)
     volume.deletedAt = now
     let subject = "the earlier files of \(staged.path)"
-    if Self.type(of: source) != nil, try !firstNames(1, in: source).isEmpty {
-      // Made empty first, because `make` deletes what it does not finish.
-      if !directories.exists(staged.id) { try await directories.make(staged.id, name: volume.name) }
-      guard rename(source, try directories.data(staged.id)) == 0 else {
-        try await directories.delete(staged.id)
-        return "\(subject) are in \(source), because the trash is on another file system; "
-          + "delete \(staged.work) when you no longer need them"
-      }
+    if !directories.trash.contains(staged.id), Self.type(of: source) != nil, try !firstNames(1, in: source).isEmpty,
+      try await !move(source, into: volume)
+    {
+      return "\(subject) are in \(source), because the disk of the trash has no room for them; "
+        + "delete \(staged.work) when you no longer need them"
     }
     if directories.exists(staged.id) { try await directories.trash.add(volume) }
     try await Self.remove(staged.work)
     guard directories.trash.contains(staged.id) else { return "" }
     return "\(subject) are in the trash for up to 7 days; to get them as a volume: warren volume undelete \(staged.id)"
+  }
+
+  /// Makes the directory a volume's data. From another file system it is copied.
+  /// - Returns: false if the copy would leave so little room that the trash is emptied.
+  private func move(_ source: String, into volume: VolumeCopy) async throws -> Bool {
+    // Made empty first, because `make` deletes what it does not finish.
+    if !directories.exists(volume.dataID) { try await directories.make(volume.dataID, name: volume.name) }
+    if rename(source, try directories.data(volume.dataID)) == 0 { return true }
+    try await directories.delete(volume.dataID)
+    let usage = try await Program.text("du", ["--summarize", "--block-size=1", source], to: "measure \(source)")
+    var disk = statvfs()
+    guard let size = UInt(usage.prefix(while: \.isNumber)), statvfs(directories.root, &disk) == 0,
+      disk.f_bavail * disk.f_frsize >= size + min(disk.f_blocks * disk.f_frsize / 5, 12 << 30)
+    else { return false }
+    try await directories.make(volume.dataID, name: volume.name) { data in
+      try await Program.run("cp", ["--archive", "--no-target-directory", source, data], to: "copy \(source)")
+      try await VolumeDirectories.syncFileSystem(of: data)
+    }
+    return true
   }
 
   /// - Returns: the path of the top entry. A symbolic link there would give a container any directory of the node.
