@@ -26,8 +26,12 @@ extension StoreView {
     guard let keep = backupDestinations[destination]?.keep else { return [] }
     let retention = try BackupRetention(keep)
     let own = snapshots.filter { $0.cluster == cluster?.id && $0.generation == cluster?.backupGeneration }
-    return Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
+    let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
       retention.expired(of: series, lastGood: backupRecord(subject, at: destination).snapshotID, now: now)
     }
+    // While one volume of a service keeps failing, a restore needs the others as they were at its last success.
+    let lastGood = Set(backupRecords.map(\.snapshotID))
+    let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
+    return expired.filter { !moments.contains($0.moment) }
   }
 }
