@@ -3,8 +3,11 @@ import Crypto
 import Foundation
 
 extension Restic {
-  /// Opens the repository and takes a lock, which shows that it can be written to.
-  package func probe() async throws { try await run(["cat", "config"], timeout: Self.shortTimeout) }
+  /// Opens the repository, or fails soon.
+  /// - Parameter writing: also takes a lock, which shows that it can be written to.
+  package func probe(writing: Bool = true) async throws {
+    try await run(["cat", "config"] + (writing ? [] : ["--no-lock"]), timeout: Self.shortTimeout)
+  }
 
   /// Those that Warren made, oldest first.
   /// - Parameter ids: only these; empty for all.
