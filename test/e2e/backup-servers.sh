@@ -50,3 +50,19 @@ use_current_restic() {
   local restic
   restic=$(program restic) && on "$1" mount --bind "$restic" /usr/bin/restic
 }
+
+# These also need probes.sh.
+# backup_is NAME STATE [PATTERN]: `backup list` shows that state, for a reason that matches.
+backup_is() {
+  api backup list -o json | jq -c --arg name "$1" '.[].entries[] | select(.name == $name)' | tee /dev/stderr |
+    jq -se --arg state "$2" --arg pattern "${3:-}" 'any(.state == $state and (.reason // "" | test($pattern)))'
+}
+# backup_conditions KINDS: exactly these.
+backup_conditions() {
+  local status
+  status=$(api status -o json || true)
+  [ -n "$status" ] && equal "$(jq -r '.conditions[]?.kind | select(startswith("backup"))' <<<"$status" | xargs)" "$1"
+}
+# restic_alone DIRECTORY ARGUMENTS...: with the owner's password.
+restic_alone() { restic --no-cache --no-lock --password-file "$FLEET/password" -r "$@"; }
+snapshot_files() { equal "$(find "$1/snapshots" -type f | wc -l)" "$2"; }

@@ -1,0 +1,128 @@
+import ClusterModel
+import ClusterSecurity
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite struct BackupStoreTests {
+  private var view = StoreView()
+  private var destination = BackupDestination(id: "d", name: "nightly", repository: "/b")
+  private let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
+
+  init() throws {
+    view.set(Cluster(id: "c"))
+    for id in ["n1", "n2"] { view.set(ClusterNode(id: NodeID(id), roles: [.worker], description: .init(hostname: id))) }
+    let credentials = BackupCredentials(owner: .init(repository: "/b", password: "owner"), nodePassword: "node")
+    destination.sealedCredentials = try sealer.seal(credentials, in: view)
+    view.set(destination)
+  }
+
+  /// A service on n1, in a stack of its name, that mounts each volume at `/NAME`.
+  private mutating func run(_ name: String, _ volumes: [String], backups: [String: BackupPolicy] = [:]) {
+    var spec = ServiceSpec(name: name, task: TaskSpec(container: ContainerSpec(image: "app")))
+    spec.backups = backups
+    let service = ClusterService(id: ServiceID(name), spec: spec)
+    var task = ClusterTask(
+      id: TaskID(name), serviceID: service.id, serviceName: name, slot: 1, revision: 1, spec: spec.task)
+    task.nodeID = "n1"
+    for id in volumes {
+      var volume = view.volume(VolumeID(id)) ?? ClusterVolume(id: VolumeID(id), name: id)
+      volume.nodeID = "n1"
+      volume.hasData = true
+      volume.lastUsers.append(.init(service: name, stack: name))
+      view.set(volume)
+      task.volumes.append(VolumeBinding(volume, at: "/\(id)", pins: true))
+    }
+    view.set(service)
+    view.set(task)
+  }
+
+  private var covered: [String] { BackupCoverage(view).covered(by: destination).map(\.item.volume.name) }
+  private func hour(_ count: Int64) -> Timestamp { Timestamp(seconds: (20000 * 24 + count) * 3600) }
+
+  private mutating func record(_ subject: String, _ change: (inout BackupRecord) -> Void = { _ in }) {
+    var record = BackupRecord(subject, at: "d")
+    record.meta = Meta(version: 1, createdAt: hour(0), updatedAt: hour(3))
+    change(&record)
+    view.set(record)
+  }
+
+  @Test mutating func servicesThatShareAVolumeAreCopiedTogether() throws {
+    run("one", ["a", "c"])
+    run("two", ["b", "c"])
+    run("three", ["d"])
+    let runs = try BackupRun.select(destination: "", volume: "a", stack: "", in: view)
+    #expect(runs.flatMap(\.items).map(\.volume.name) == ["a", "b", "c"])
+    destination.stack = "two"
+    #expect(covered == ["b", "c"])
+  }
+
+  @Test mutating func aSidecarOptsOutOnlyWhatItAloneWrites() {
+    run("db", ["rows", "logs"])
+    run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])
+    #expect(covered == ["rows"])
+  }
+
+  @Test mutating func aPolicyOutlivesItsServiceButNotItsRemovalFromTheFile() throws {
+    run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
+    var transaction = StoreTransaction(base: view)
+    try transaction.alignBackups()
+    view = transaction.view
+    view.remove(try #require(view.service("app")))
+    #expect(covered.isEmpty)
+    run("app", ["media"])
+    #expect(covered == ["media"])
+  }
+
+  @Test mutating func onlyCurrentNodesWithDataGetTheNodePassword() throws {
+    run("db", ["rows"])
+    let plan = try #require(view.backupPlans(of: "n1", sealer: sealer).first)
+    #expect(plan.access.password == "node" && plan.destination.sealedCredentials.isEmpty)
+    #expect(view.backupPlans(of: "n2", sealer: sealer).isEmpty)
+    var old = try #require(view.node("n1"))
+    old.description.featureLevel = .commands
+    view.set(old)
+    #expect(view.backupPlans(of: "n1", sealer: sealer).isEmpty)
+  }
+
+  @Test mutating func aBackupIsOverdueSixHoursAfterItsTime() {
+    run("db", ["rows"])
+    record("rows")
+    #expect(BackupConditions.find(in: view, now: hour(9)).isEmpty)
+    #expect(BackupConditions.find(in: view, now: hour(10)).map(\.kind) == ["backup-overdue"])
+    // A node whose clock is ahead does not postpone that.
+    record("rows") { [time = hour(9000)] in $0.succeed(at: time) }
+    #expect(BackupConditions.find(in: view, now: hour(33)).isEmpty)
+    #expect(BackupConditions.find(in: view, now: hour(34)).map(\.kind) == ["backup-overdue"])
+  }
+
+  @Test mutating func failuresAreOneConditionThatSendsNoOutput() {
+    run("db", ["a", "b"])
+    for name in ["a", "b"] { record(name) { $0.fail("output") } }
+    #expect(BackupConditions.find(in: view, now: hour(4)).map(\.summary) == ["backup nightly has failed for a, b"])
+  }
+
+  @Test mutating func otherClustersAndFormerVolumesAreNotPruned() throws {
+    destination.keep = "1"
+    view.set(destination)
+    record("rows") { $0.snapshotID = "5" }
+    var snapshots = (Int64(0)...5).map { number in
+      var snapshot = BackupSnapshot(name: "rows", kind: .copy, cluster: "c", time: hour(number))
+      snapshot.id = "\(number)"
+      snapshot.volume = ClusterVolume(id: number < 2 ? "former" : "rows", name: "rows")
+      return snapshot
+    }
+    snapshots[2].cluster = "other"
+    snapshots[3].generation = "restored"
+    #expect(try view.expired(of: snapshots, at: "d", now: hour(9)).map(\.id) == ["4"])
+
+    // Nor is what was copied together with another volume's last good snapshot.
+    record("former") { $0.snapshotID = "1" }
+    for index in [1, 4] {
+      snapshots[index].moment = "shared"
+      snapshots[index].members = 2
+    }
+    #expect(try view.expired(of: snapshots, at: "d", now: hour(9)).map(\.id) == ["0"])
+  }
+}

@@ -1,0 +1,65 @@
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import Restic
+
+@Suite struct ResticTests {
+  @Test(arguments: [
+    "backup", "/", "/a/../b", "rclone:x:y", "s3:https://id:key@host/bucket", "s3:https://host", "sftp:-oX:/a",
+    "sftp:a b@host:/a", "sftp://me:secret@host//a", "sftp://host:70000//a", "/a\nb",
+  ])
+  func refusesRepository(text: String) { #expect(throws: WarrenError.self) { try RepositoryLocation(text) } }
+
+  @Test(arguments: ["RESTIC_PASSWORD_COMMAND", "LD_PRELOAD", "PATH", "AWS_CONFIG_FILE", "RESTIC_REPOSITORY"])
+  func refusesVariable(name: String) {
+    var access = BackupAccess(repository: "/b", password: "p")
+    access.environment[name] = "x"
+    #expect(throws: WarrenError.self) { try access.validate() }
+  }
+
+  @Test func s3NeedsBothKeys() throws {
+    var access = BackupAccess(repository: "s3:http://127.0.0.1:9/bucket", password: "p")
+    access.environment["AWS_ACCESS_KEY_ID"] = "id"
+    #expect(throws: WarrenError.self) { try access.validate() }
+    access.environment["AWS_SECRET_ACCESS_KEY"] = "key"
+    try access.validate()
+  }
+
+  @Test func sshChecksTheHostKeyAndGetsItsKeyFromAFile() throws {
+    var access = BackupAccess(repository: "sftp://me@[::1]:2222//b", password: "p")
+    access.sshKey = "secret"
+    let command = try #require(try Restic(access, .volumes).options { "/run/\($1)" }.last)
+    #expect(command.contains("StrictHostKeyChecking=yes") && command.hasSuffix("-i /run/key -l me -p 2222 ::1 -s sftp"))
+  }
+
+  @Test func deletedFilesAreToldFromUnreadableOnes() {
+    var messages = ResticMessages()
+    messages.add(#"{"error":{"Op":"lstat","Err":2},"during":"archival","item":"/a"}"#)
+    messages.add(#"{"error":{"message":"lstat b: no such file or directory"},"during":"archival","item":"/b"}"#)
+    messages.add(#"{"error":{"Op":"read","Err":5},"during":"archival","item":"/c"}"#)
+    #expect(messages.hasVanishedFiles && messages.unreadFiles == ["/c"])
+  }
+
+  /// With the real restic.
+  @Test func nodesWriteVolumesAndCannotOpenTheState() async throws {
+    let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
+    defer { try? FileManager.default.removeItem(atPath: owner.repository) }
+    var node = owner
+    node.password = try await Restic.prepare(owner, creating: true)
+    let refusal = await #expect(throws: WarrenError.self) { try await Restic(node, .cluster).probe() }
+    #expect(refusal?.code == .permissionDenied)
+
+    var volume = ClusterVolume(id: "v", path: "/srv/a, \"b\":ü%", on: "n1")
+    volume.origin = .init(project: "", path: "./a")
+    volume.owner = .init(serviceID: "s", serviceName: "db", slot: 2, target: "/d")
+    volume.lastUsers = [.init(service: "db", stack: "")]
+    volume.labels = ["a=b": ""]
+    let time = Timestamp(seconds: 1_767_571_200, nanoseconds: 1200)
+    var snapshot = BackupSnapshot(name: volume.backupName, kind: .dump, cluster: "c", time: time)
+    snapshot.volume = volume
+    snapshot.top = "-file"
+    snapshot.id = try await Restic(node, .volumes).backUp([1, 2], named: snapshot.top, as: snapshot).id
+    #expect(try await Restic(owner, .volumes).snapshots() == [snapshot])
+  }
+}

@@ -1,0 +1,54 @@
+# shellcheck shell=bash disable=SC2016,SC2154
+# A stack is backed up to a directory while it writes, and restored.
+machine_power_off
+for library in data backup-servers; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1
+mount_srv h1
+backup_password
+check "a cluster" starts h1 cluster init --node-id h1
+check "with an image" load_image h1
+check "backup add says to keep the password" says 'Keep the password' \
+  api backup add nightly "$FLEET/repository" --password-file "$FLEET/password" --schedule '0 0 29 2 *'
+
+# Each line goes to the volume and then to the path, so at any one moment they differ by at most one line.
+put h1 shop/compose.yaml 'services:
+  app:
+    image: web:demo
+    command: [sh, -c, "while :; do echo >>/a/log; echo >>/b/log; sleep 0.01; done"]
+    stop_grace_period: 0s
+    deploy: {update_config: {monitor: 0s}}
+    volumes: [rows:/a, ./files:/b, cache:/cache, /srv/outside:/outside]
+volumes:
+  rows:
+  cache: {x-warren: {backup: false}}'
+check "a stack that is deployed later" api stack deploy -c /srv/shop/compose.yaml shop
+check "is covered" eventually 20 backup_is shop_rows pending
+check "but for the volume that opts out" backup_is shop_cache excluded 'opted out'
+check "and the absolute path" backup_is h1:/srv/outside excluded 'volume update'
+check "it writes" eventually 20 run shop_app '[ -s /b/log ] && echo saved >/a/marker && echo saved >/b/marker'
+containers=$(runs h1)
+written=$(run shop_app 'cat /b/log' | wc -l)
+
+back_up() { api backup run -o json >"$log/run.json"; }
+check "backup run" back_up
+check "saves both and the state" jq -e 'length == 3 and all(.result.snapshotId)' "$log/run.json"
+check "without a restart" still_run h1 "$containers"
+check "volume list shows it" listed '.name == "shop_rows" and .lastBackupAt'
+lines() {
+  restic_alone "$FLEET/repository/volumes" dump \
+    "$(jq -r --arg name "$1" '.[] | select(.name | startswith($name)).result.snapshotId' "$log/run.json")" /data/log | wc -l
+}
+is_one_moment() {
+  local a b
+  a=$(lines shop_rows) && b=$(lines shop_files) && echo "$a and $b lines, $written before" &&
+    ((b >= written && (a == b || a == b + 1)))
+}
+check "restic alone reads both, and they are of one moment" is_one_moment
+
+check "the data changes" run shop_app 'echo later >/a/marker; echo later >/b/marker'
+check "backup restore" api backup restore --stack shop --yes
+check "brings back the volume" has shop_app /a saved
+check "and the path" has shop_app /b saved
