@@ -77,8 +77,8 @@ struct BackupLoops: Sendable {
 
   private func prune() async throws {
     for destination in store.view.backupDestinations {
-      // A restore may need a snapshot that has expired, and would have to wait for the lock.
-      if store.view.operations.contains(where: { !$0.isFinished }) { return }
+      // A restore may need a snapshot that has expired, and takes no lock.
+      if store.view.operations.contains(where: { $0.kind == .restoreBackup && !$0.isFinished }) { return }
       guard store.view.isPruningDue(at: destination.id, now: store.now()) else { continue }
       try await BackupRepository(destination, context).prune()
     }
