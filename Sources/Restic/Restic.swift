@@ -72,7 +72,7 @@ package struct Restic: Sendable {
       let exit = try await attempt(arguments, in: directory, timeout: timeout, output: output)
       guard exit.status != 0, exit.messages.isLocked, !hasUnlocked || waited < lockTimeout else { return exit }
       if hasUnlocked {
-        let pause = max(Self.lockInterval, waited / 2)
+        let pause = min(max(Self.lockInterval, waited / 2), lockTimeout - waited)
         try await clock.sleep(for: pause)
         waited += pause
       }
@@ -93,7 +93,7 @@ package struct Restic: Sendable {
     defer { files.remove() }
     // A restic that outlived the daemon would read a copy while the next daemon changes it.
     let command = ["--pdeathsig", "INT", program] + (try options(writing: files.write)) + arguments
-    let messages = Collected(ResticMessages())
+    let messages = Collected(ResticMessages(directory: directory))
     do {
       let status = try await withDeadline(timeout, clock: clock) {
         try await spawn(command, in: directory, messages: messages, output: output)

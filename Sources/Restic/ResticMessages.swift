@@ -8,6 +8,11 @@ struct ResticMessages {
   /// The first of the files that a backup could not read, besides those that were deleted meanwhile.
   private(set) var unreadFiles: [String] = []
   private(set) var hasVanishedFiles = false
+  private let directory: String
+  private let start = Date()
+
+  /// - Parameter directory: restic's working directory.
+  init(directory: String = "/") { self.directory = directory }
 
   mutating func add(_ line: String) {
     let object = (try? JSONSerialization.jsonObject(with: Data(line.utf8))) as? [String: Any]
@@ -28,12 +33,19 @@ struct ResticMessages {
     let isGone =
       (error["message"] as? String)?.hasSuffix("no such file or directory")
       ?? (error["Err"] as? Int).map { $0 == Int(ENOENT) }
-      ?? (item.hasPrefix("/") && Glibc.access(item, F_OK) != 0 && errno == ENOENT)
+      ?? wasDeleted(item.hasPrefix("/") ? item : "\(directory)/\(item)")
     if isGone {
       hasVanishedFiles = true
     } else if unreadFiles.count < 3 {
       unreadFiles.append(item.clipped(toBytes: 300))
     }
+  }
+
+  /// A file that is newer than the backup may have been deleted and made again.
+  private func wasDeleted(_ path: String) -> Bool {
+    var status = stat()
+    guard lstat(path, &status) == 0 else { return errno == ENOENT }
+    return Double(status.st_ctim.tv_sec) + Double(status.st_ctim.tv_nsec) / 1e9 > start.timeIntervalSince1970
   }
 
   var isLocked: Bool { line(with: "repository is already locked") != nil }

@@ -58,14 +58,38 @@ check "backup check removes the stale lock, and finds no damage" api backup chec
 check "the next backup succeeds" api backup run rows
 check "and ends the condition" eventually 20 backup_conditions ''
 
+echo "  -- a lock of another host"
+lock_and_die() {
+  local pid
+  restic --no-cache --password-file "$FLEET/password" -r "$volumes" backup --stdin < <(sleep 60) &
+  pid=$!
+  eventually 30 compgen -G "$volumes/locks/$(printf '?%.0s' {1..64})" && kill -9 $pid
+}
+# The server caches its listings.
+s3_down nas
+check "is left behind" lock_and_die
+s3_up nas
+check "backups go on" api backup run rows
+check "and a check says how to remove it" refuses 1 'restic unlock' api backup check
+s3_down nas
+restic_alone "$volumes" unlock --remove-all -q
+s3_up nas
+check "after which it passes" api backup check
+
 echo "  -- an incomplete backup"
 api volume update rows --backup-live >/dev/null
 # restic cannot open a path that is longer than PATH_MAX.
 (cd "$data" && mkdir -p "deep/$(printf '%0200d/' $(seq 25))")
 check "a file cannot be read" fails 'could not be read'
 check "which is a condition" eventually 20 backup_conditions backup-incomplete
-check "its snapshot is marked" equal "$(api backup snapshots rows -o json | jq -c '[.[0, -1].incomplete]')" '[null,true]'
+check "its snapshot is marked" \
+  equal "$(api backup snapshots rows -o json | jq -c '[.[0, -1].incomplete]')" '[null,true]'
 rm -r "$data/deep" "$data/large"
+touch "$log/churn"
+while [ -e "$log/churn" ]; do touch "$data"/short-{1..300} && rm "$data"/short-*; done &
+for _ in 1 2 3 4 5; do check "files that are deleted meanwhile are no fault" api backup run rows; done
+rm "$log/churn"
+wait $!
 api volume update rows --backup-default >/dev/null
 check "backup delete" api backup delete cloud
 

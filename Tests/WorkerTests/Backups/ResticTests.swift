@@ -34,11 +34,13 @@ import Testing
   }
 
   @Test func deletedFilesAreToldFromUnreadableOnes() {
-    var messages = ResticMessages()
+    var messages = ResticMessages(directory: "/usr")
     messages.add(#"{"error":{"Op":"lstat","Err":2},"during":"archival","item":"/a"}"#)
     messages.add(#"{"error":{"message":"lstat b: no such file or directory"},"during":"archival","item":"/b"}"#)
     messages.add(#"{"error":{"Op":"read","Err":5},"during":"archival","item":"/c"}"#)
-    #expect(messages.hasVanishedFiles && messages.unreadFiles == ["/c"])
+    messages.add(#"{"error":{},"during":"archival","item":"deleted"}"#)
+    messages.add(#"{"error":{},"during":"archival","item":"bin/env"}"#)
+    #expect(messages.hasVanishedFiles && messages.unreadFiles == ["/c", "bin/env"])
   }
 
   /// With the real restic.
