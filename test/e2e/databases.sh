@@ -18,7 +18,7 @@ node_with_backups() {
 # postgres SERVICE VOLUME [OPTIONS...]
 postgres() {
   api service create "$1" --image postgres:debian --mount "$2:/var/lib/postgresql/data" --env POSTGRES_PASSWORD=test \
-    --update-monitor 100ms "${@:3}" && eventually 120 sql "$1" 'select 1'
+    --env PGDATABASE=postgres --update-monitor 100ms "${@:3}" && eventually 120 sql "$1" 'select 1'
 }
 run_in() { api service exec "$1" -- "${@:2}" </dev/null; }
 sql() { run_in "$1" psql -U postgres -qAtc "$2"; }

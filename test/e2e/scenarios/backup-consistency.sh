@@ -56,6 +56,8 @@ for API in ext4 xfs; do
   # The limit allows for a machine that runs other scenarios.
   check "a node has its volumes on $API" node_with_backups $API 4G --max-freeze 30s
   check "the databases are made" create_databases
+  # Otherwise every round would wait for a load that never comes.
+  [ "$failed" = 0 ] || break
   process=$(running db '.[0].status.pid')
   start_pgbench 50
   start_sqlite_load

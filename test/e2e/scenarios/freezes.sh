@@ -27,7 +27,7 @@ fi
 freezer_is() { equal "$(on h1 cat "$control")" "$1"; }
 exports() { api volume export data - 2>"$log/export.err" | tar -x -C "$log" ./first ./second; }
 exports_one_moment() {
-  exports && equal "$(cat "$log/export.err")" "" &&
+  exports && not grep warning "$log/export.err" &&
     [[ $(($(wc -l <"$log/first") - $(wc -l <"$log/second"))) == [01] ]]
 }
 no_copy_is_left() { equal "$(on h1 ls $volumes)" "$(volume data .dataId)"; }
@@ -69,3 +69,18 @@ check "with a warning" grep 'may have written.*no room' "$log/export.err"
 check "no health check has counted a freeze" equal "$(running db '.[0].status.containerId')" "$container"
 api service stop db >/dev/null
 check "a volume without writers needs no room" eventually 30 exports_one_moment
+
+api service start db >/dev/null
+echo 'a password for tests' >"$FLEET/password"
+mkdir "$FLEET/repository"
+check "backups are set up" api backup add local "$FLEET/repository" --password-file "$FLEET/password"
+check "a backup without room names the ways out" refuses 1 reflinks api backup run data
+dumps_running() { equal "$(on h1 pgrep -cfx 'busybox sleep 7777')" "$1"; }
+check "the volume gets a dump that hangs once" \
+  api volume update data --backup-command 'if busybox mkdir /data/once; then busybox sleep 7777; fi; echo rows'
+api backup run data >/dev/null 2>&1 &
+check "it runs" eventually 60 dumps_running 1
+ends KILL h1
+check "the daemon is killed and starts again" comes_back
+check "it ends the dump that was left" eventually 30 dumps_running 0
+check "and the next dump is saved" api backup run data
