@@ -23,6 +23,8 @@ package struct ProbeFilter: Sendable, Hashable {
       return admitted.contains(text) || text.hasSuffix("*") && device.hasPrefix(String(text.dropLast()))
     }
     let chain = Ruleset(json).chains(hook: "input").first { chain in
+      // Warren's own chain drops only what internal tasks send.
+      if chain.table.hasSuffix(".cluster") { return false }
       let accepting = (chain.reachedRules + chain.calledRules).filter { $0.contains { $0.keys.contains("accept") } }
       return (chain.hasDropPolicy || chain.endsInDrop) && !admits(accepting)
     }
