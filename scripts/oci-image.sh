@@ -3,6 +3,8 @@
 # CONFIG is the JSON object "config" of https://github.com/opencontainers/image-spec/blob/main/config.md.
 set -euo pipefail
 root=$1 out=$2 name=$3 settings=$4
+full_name=$name
+[[ $name == */* ]] || full_name=docker.io/library/$name
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 layout=$work/layout
@@ -37,7 +39,7 @@ cat >"$work/manifest.json" <<JSON
 JSON
 manifest=$(blob "$work/manifest.json")
 cat >"$layout/index.json" <<JSON
-{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.manifest.v1+json",$manifest,"platform":{"architecture":"$architecture","os":"linux"},"annotations":{"io.containerd.image.name":"docker.io/library/$name","org.opencontainers.image.ref.name":"$name"}}]}
+{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.manifest.v1+json",$manifest,"platform":{"architecture":"$architecture","os":"linux"},"annotations":{"io.containerd.image.name":"$full_name","org.opencontainers.image.ref.name":"$name"}}]}
 JSON
 printf '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
 tar -C "$layout" -cf "$out" oci-layout index.json blobs
