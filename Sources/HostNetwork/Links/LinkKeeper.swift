@@ -37,6 +37,12 @@ package actor LinkKeeper {
     containers[namespace] = Container(address: address, fixed: fixed)
   }
 
+  /// Lets the node fragment what a kept container sends to the cluster. Call it after `join`.
+  package func allowFragments(in namespace: String) throws {
+    guard let range = routes?.range, let address = containers[namespace]?.address else { return }
+    try links.allowFragments(from: address, to: range, in: namespace)
+  }
+
   func forget(_ namespace: String) { containers[namespace] = nil }
 
   func leave() { routes = nil }
@@ -65,7 +71,7 @@ package actor LinkKeeper {
         if links.configuration.subnet.contains(address) { return try links.repairBridged(address, in: namespace) }
         // The kernel removes this route with the link or its source address, and when the link goes down.
         if routed.contains(IPv4Subnet(address: address, prefixLength: 32)) { return false }
-        try links.repairRouted(address, fixed: container.fixed, in: namespace)
+        if try links.repairRouted(address, fixed: container.fixed, in: namespace) { try allowFragments(in: namespace) }
         return true
       }
     }

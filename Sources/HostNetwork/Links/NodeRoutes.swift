@@ -5,6 +5,7 @@ package struct NodeRoutes: Equatable, Sendable {
   /// With more services than this, one route covers all virtual IPs.
   static let maximumVirtualIPs = 512
 
+  var range: IPv4Subnet
   /// The node's own.
   var blocks: [IPv4Subnet]
   /// The blocks and lanes of all nodes.

@@ -35,11 +35,21 @@ struct TaskLinks: Sendable {
     try container.add(Self.defaultRoute(link, via: gateway))
   }
 
+  /// Linux sets "don't fragment" by default, and would learn each tunnel's MTU by losing a datagram. With this route
+  /// the node fragments it instead. TCP needs neither: its segment size is clamped.
+  func allowFragments(from address: IPv4Address, to range: IPv4Subnet, in namespace: String) throws {
+    let container = try RoutingSocket(in: namespace)
+    let gateway = IPv4Subnet(address: address, prefixLength: 24).gateway
+    try container.add(.init(destination: range, link: try container.bringUp("eth0"), gateway: gateway, locksMTU: true))
+  }
+
   /// Leaves the container's side alone if the link still exists: a VPN container has routes of its own.
-  func repairRouted(_ address: IPv4Address, fixed: [IPv4Address], in namespace: String) throws {
+  /// - Returns: whether the link is new.
+  func repairRouted(_ address: IPv4Address, fixed: [IPv4Address], in namespace: String) throws -> Bool {
     let node = try RoutingSocket()
-    if node.index(of: names.task(address)) == nil { return try addRouted(address, fixed: fixed, to: namespace) }
-    try addRoute(to: address, node)
+    let isNew = node.index(of: names.task(address)) == nil
+    if isNew { try addRouted(address, fixed: fixed, to: namespace) } else { try addRoute(to: address, node) }
+    return isNew
   }
 
   private func addRoute(to address: IPv4Address, _ node: RoutingSocket) throws {

@@ -12,6 +12,8 @@ struct RoutingSocket {
     var source: IPv4Address?
     var metric: UInt32 = 0
     var mtu: Int?
+    /// Turns path MTU discovery off, except for sockets that demand it.
+    var locksMTU = false
   }
 
   struct Link {
@@ -52,6 +54,7 @@ struct RoutingSocket {
     static let (priority, source, metrics): (UInt16, UInt16, UInt16) = (6, 7, 8)
     /// Inside `metrics`.
     static let mtu: UInt16 = 2
+    static let lock: UInt16 = 1
   }
 
   private let socket: NetlinkSocket
@@ -200,7 +203,9 @@ struct RoutingSocket {
     bytes += Attribute.number(RouteField.priority, route.metric)
     if let gateway = route.gateway { bytes += Attribute.bytes(RouteField.gateway, gateway.bytes) }
     if let source = route.source { bytes += Attribute.bytes(RouteField.source, source.bytes) }
-    if let mtu = route.mtu { bytes += Attribute.nested(RouteField.metrics, [Attribute.number(RouteField.mtu, UInt32(mtu))]) }
+    var metrics = route.mtu.map { [Attribute.number(RouteField.mtu, UInt32($0))] } ?? []
+    if route.locksMTU { metrics.append(Attribute.number(RouteField.lock, UInt32(1) << RouteField.mtu)) }
+    if !metrics.isEmpty { bytes += Attribute.nested(RouteField.metrics, metrics) }
     return bytes
   }
 }

@@ -23,9 +23,6 @@ struct ClusterLayout {
 
   /// A new connection between tasks is checked after its virtual IP is resolved, and on both nodes: the sender's checks
   /// the destination, the receiver's the source. What is refused is dropped, so a late membership means a delay only.
-  ///
-  /// Linux sets "don't fragment" on UDP, and would learn the tunnel's MTU by losing a datagram. `fragment` clears the
-  /// flag, unless the packet has no ID to be reassembled by.
   /// A segment of a forgotten connection is reset instead, because no retry can help it.
   /// The forward chain runs before other tables', which would drop the packets that it refuses.
   func table(named name: String, links: LinkNames) -> String {
@@ -72,10 +69,6 @@ struct ClusterLayout {
           type nat hook prerouting priority -100; policy accept;
           iifname \(tasks) ip daddr vmap @services
           iifname \(tasks) jump to_fixed
-        }
-        chain fragment {
-          type filter hook prerouting priority -90; policy accept;
-          iifname \(tasks) ip daddr \(range) udp length > 1024 ip frag-off 0x4000 ip id != 0 ip frag-off set 0
         }
         chain output {
           type nat hook output priority -100; policy accept;

@@ -78,7 +78,8 @@ package struct ServiceRouter: Sendable {
     let virtualIPs =
       services.count > NodeRoutes.maximumVirtualIPs
       ? [range.virtualIPs] : services.values.map { IPv4Subnet(address: $0.virtualIP, prefixLength: 32) }
-    return NodeRoutes(blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
+    return NodeRoutes(
+      range: range.subnet, blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
   }
 
   package func knows(_ task: TaskID) -> Bool { byNode[node]?[task] != nil }

@@ -193,6 +193,7 @@ package struct NetworkReconciler: NodeReconciler {
     if task.address == nil { return address }
     try await NamespaceRules(address: address, spec: task.spec).write(in: network.namespacePath(container.id))
     try await cluster?.attach(container, at: address, progress: progress)
+    try await network.keeper.allowFragments(in: network.namespacePath(container.id))
     return address
   }
 

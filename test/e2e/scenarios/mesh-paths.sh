@@ -67,7 +67,7 @@ doctor() { jq -er ".[] | select(.name == \"mesh\") | $2" <<<"$(w "$1" doctor -o 
 check "the path settles" eventually 50 is_steady
 check "both tasks answer" eventually 20 answered_by h1 web web "web-h1 web-h2"
 check "doctor names the chain" eventually 20 doctor h1 '.detail | test("chain INPUT .* probes")'
-repair() { on "$1" sh -c "$(doctor "$1" .fix)"; }
+repair() { fix=$(doctor "$1" '.fix | select(startswith("iptables "))') && on "$1" sh -c "$fix"; }
 check "its fix runs" repair h1
 check "it then names the peer" eventually 20 doctor h1 '.detail | test("firewall on h2 .* probes")'
 check "where the fix runs too" repair h2
