@@ -53,7 +53,20 @@ package enum HostPorts {
     }
   }
 
-  static func listening() -> [ListeningSocket] {
+  /// Whether this process has reserved the TCP port for a task, and nothing else listens on it.
+  package static func isOnlyReserved(_ port: Int) -> Bool {
+    let sockets = allSockets().filter { $0.transport == .tcp && $0.port == port }
+    guard !sockets.isEmpty, sockets.allSatisfy(\.isReservation) else { return false }
+    let files = FileManager.default
+    let descriptors = (try? files.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+    let own = descriptors.compactMap { try? files.destinationOfSymbolicLink(atPath: "/proc/self/fd/\($0)") }
+    return sockets.allSatisfy { own.contains("socket:[\($0.inode)]") }
+  }
+
+  /// Without reservations, which are in no task's way.
+  static func listening() -> [ListeningSocket] { allSockets().filter { !$0.isReservation } }
+
+  private static func allSockets() -> [ListeningSocket] {
     let tables: [(String, PublishedPort.TransportProtocol)] = [("tcp", .tcp), ("tcp6", .tcp), ("udp", .udp), ("udp6", .udp)]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)

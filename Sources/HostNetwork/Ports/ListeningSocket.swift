@@ -7,19 +7,21 @@ struct ListeningSocket: Hashable {
   var port: UInt16
   var transport: PublishedPort.TransportProtocol
   var inode: UInt64
+  /// Of `PortReservations`, in any daemon.
+  var isReservation = false
 
   /// - Parameter table: the file's text; lines that are not understood are passed over.
   static func parse(_ table: String, transport: PublishedPort.TransportProtocol) -> [ListeningSocket] {
     table.split(separator: "\n").dropFirst().compactMap { line in
       let fields = line.split(separator: " ", omittingEmptySubsequences: true)
       guard fields.count > 9, let inode = UInt64(fields[9]) else { return nil }
-      // Warren's own reservations are in no task's way.
-      if UInt32(fields[7]) == PortReservations.owner { return nil }
       // 0A is TCP_LISTEN; an unconnected UDP socket is in state 07.
       guard fields[3] == (transport == .tcp ? "0A" : "07") else { return nil }
       let local = fields[1].split(separator: ":")
       guard local.count == 2, let port = UInt16(local[1], radix: 16) else { return nil }
-      return ListeningSocket(address: address(local[0]), port: port, transport: transport, inode: inode)
+      return ListeningSocket(
+        address: address(local[0]), port: port, transport: transport, inode: inode,
+        isReservation: UInt32(fields[7]) == PortReservations.owner)
     }
   }
 

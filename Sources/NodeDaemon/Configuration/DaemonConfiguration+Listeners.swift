@@ -1,4 +1,5 @@
 import ClusterModel
+import HostNetwork
 import Listeners
 import Logging
 import Manager
@@ -49,5 +50,8 @@ extension DaemonConfiguration {
   }
 
   /// The same for a worker that runs, and is to become a manager.
-  func checkManagerListeners() throws { try TCPListener.check(managerListeners) }
+  func checkManagerListeners() throws {
+    // The worker's reservations end with it, and the manager then yields the port.
+    try TCPListener.check(managerListeners.filter { address, _ in !HostPorts.isOnlyReserved(address.port) })
+  }
 }
