@@ -20,7 +20,9 @@ struct VolumeRelease: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let volume = try await client.volume(name, options.callOptions)
-      if !volume.path.isEmpty {
+      if !volume.path.isEmpty, volume.hold == .lost {
+        try confirmation.require("Stop waiting for the data of \(volume.path), and use whatever that path holds?")
+      } else if !volume.path.isEmpty {
         try confirmation.require(
           "Forget that \(volume.path) is on node \(volume.nodeID), and start its tasks on any node? The files stay.")
       } else if !volume.nodeID.isEmpty {
@@ -29,7 +31,8 @@ struct VolumeRelease: AsyncParsableCommand {
       let request = Warren_V1_ReleaseVolumeRequest.with { ($0.id, $0.requestID) = (volume.id, RequestRecord.ID.random().rawValue) }
       let answer = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }
       try [Finding](wire: answer.findings).printAboutData()
-      let text = volume.path.isEmpty ? "✓ Volume released: \(volume.name)\n" : volume.forgottenText
+      let isKept = volume.path.isEmpty || volume.hold == .lost
+      let text = isKept ? "✓ Volume released: \(volume.name)\n" : volume.forgottenText
       try format.print(answer.volume, id: volume.id, text: text)
     }
   }

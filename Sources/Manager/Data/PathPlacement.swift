@@ -121,7 +121,7 @@ struct PathPlacement {
       let view = transaction.view
       guard let node = record.nodeID else { continue }
       if !service.spec.allows(node, in: view) {
-        if held.contains(node) { continue }
+        if held.contains(node) || record.hold == .lost { continue }
         if record.hasData, service.spec.task.writtenPaths.contains(record.path) {
           findings.append(record.leftBehind(by: name))
         }

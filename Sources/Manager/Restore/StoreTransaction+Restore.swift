@@ -74,7 +74,13 @@ extension StoreTransaction {
 
   /// Lets the users of a lost path start with whatever a node has there, or with an empty directory.
   mutating func releaseLost(path record: ClusterVolume, now: Timestamp) throws -> Finding {
-    let placement = RestorePlacement(request: RestoreRequest(.lost), ties: DataTies(view), view: view)
+    let ties = DataTies(view)
+    // A global service has its own on each of the other nodes.
+    if !view.isReady(record.nodeID), ties.services(using: [record]).allSatisfy({ $0.spec.mode == .global }) {
+      try remove(record)
+      return record.finding(.dataLeftBehind, "the data of \(record.placeText) is given up")
+    }
+    let placement = RestorePlacement(request: RestoreRequest(.lost), ties: ties, view: view)
     let node = try placement.node(for: [record], from: record.nodeID)
     try settle(path: record, on: node, hasData: false, now: now)
     let text = "the data of \(record.placeText) is given up; its users start with what node \(node) has in that path"
