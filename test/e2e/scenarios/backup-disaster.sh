@@ -61,6 +61,7 @@ alone() {
   on store sh -c 'set -a && . "$0" && exec restic --no-cache "$@"' "$FLEET/s3.env" \
     -r "$repository/volumes" --password-file "$FLEET/password" "$@"
 }
-check "it prints one file" equal "$(alone dump --host rows latest /data/PG_VERSION)" "$(sql 'show server_version_num' | cut -c-2)"
+check "it prints one file" \
+  equal "$(alone dump --host rows latest /data/PG_VERSION)" "$(sql 'show server_version_num' | cut -c-2)"
 check "it restores a volume" alone restore --host "$(volume ./uploads .name)" latest --target "$FLEET/out"
 check "as a directory" equal "$(cat "$FLEET/out/data/marker")" photo
