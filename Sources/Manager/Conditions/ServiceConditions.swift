@@ -138,8 +138,10 @@ struct ServiceConditions {
     _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
     since: Timestamp? = nil, next: String, incident: String? = "health"
   ) -> Condition {
+    // A pending task is written again whenever the scheduler's reason changes.
+    let onsets = affected.map { $0.status.state == .pending ? $0.meta.createdAt : $0.meta.updatedAt }
     var condition = Condition(
-      kind, severity, .service(name), incident: incident, since: since ?? affected.map(\.meta.updatedAt).min() ?? now,
+      kind, severity, .service(name), incident: incident, since: since ?? onsets.min() ?? now,
       summary: "\(service.spec.schedule == nil ? "service" : "job") \(name) \(predicate)", nextStep: next)
     let status = affected.first?.status
     let reasons: [String?] = [status?.health?.output, status?.message, status?.lastExit?.reason]

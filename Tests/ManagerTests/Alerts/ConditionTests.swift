@@ -54,7 +54,12 @@ import Testing
       $0.mode = mode
       $0.task.placement.constraints = ["node.labels.gpu==yes"]
     }
+    let start = site.cluster.now
+    try site.pass(10)
+    try site.cluster.addNode("n2")
+    try site.cluster.work()
     #expect(site.kinds == ["replicas-missing"])
+    if mode != .global { #expect(site.conditions.first?.since == start) }
   }
 
   @Test mutating func aNodeThatIsDownIsOneCondition() throws {
