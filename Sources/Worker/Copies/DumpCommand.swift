@@ -11,7 +11,7 @@ struct DumpCommand: Sendable {
   let name: String
 
   /// Runs it in the first of the containers that runs and has the program.
-  /// - Throws: unless it exits with 0.
+  /// - Throws: unless it prints something and exits with 0.
   func run(inOneOf candidates: [String], _ containers: Containers, to write: ArchiveWriter) async throws {
     var reason: String?
     for id in candidates {
@@ -29,7 +29,12 @@ struct DumpCommand: Sendable {
         }
       }
       try Task.checkCancellation()
-      if code == 0 { return }
+      if code == 0 {
+        if hasWritten { return }
+        // As with `pg_dump --file`, whose dump would be in no backup.
+        reason = "its command printed nothing; make it write the dump to its standard output"
+        break
+      }
       let words = ProbeOutcome.line(String(decoding: errors, as: UTF8.self))
       let end = code.map { "exited with \($0)" } ?? "ended without an exit code"
       reason = "its command \(end)\(words.isEmpty ? "" : ": \(words)"); try the command with 'warren service exec'"

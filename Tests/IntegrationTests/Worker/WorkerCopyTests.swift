@@ -28,7 +28,7 @@ import Testing
       let probe = Task { [check] in try await node.runtime().probe(container, check, for: .liveness) }
       try await node.box.logged(container.id, "probing")
       _ = try await node.box.containers.whileFrozen([container.id], limit: .seconds(60)) {}
-      _ = try await Self.dump(": >/go", in: [container.id], node.box)
+      _ = try await Self.dump(": >/go; echo done", in: [container.id], node.box)
       #expect(try await probe.value.isSuccess)
     }
   }
@@ -52,6 +52,8 @@ import Testing
         try await Self.dump("echo half; echo no such table >&2; exit 3", in: ["db"], box)
       }
       #expect(failed?.message.contains("exited with 3: no such table") == true)
+      let silent = await #expect(throws: WarrenError.self) { try await Self.dump("echo >/dump", in: ["db"], box) }
+      #expect(silent?.message.contains("printed nothing") == true)
       let absent = await #expect(throws: WarrenError.self) { try await Self.dump(":", in: ["gone"], box) }
       #expect(absent?.code == .notFound)
     }

@@ -46,6 +46,8 @@ check "no disk has the credentials in clear" not grep -rlsF -D skip -e 'battery 
 check "a command" api volume update rows --backup-command 'echo half; exit 3'
 check "that fails" not api backup run rows
 check "is a condition" eventually 20 backup_conditions backup-failed
+api volume update rows --backup-command 'echo dump >/d/dump' >/dev/null
+check "as does one that prints nothing" not api backup run rows
 check "and saves nothing" snapshot_files "$volumes" 2
 check "another" api volume update rows --backup-command 'echo dump of $(cat /d/marker)'
 check "succeeds" api backup run rows
