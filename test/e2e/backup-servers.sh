@@ -61,7 +61,8 @@ backup_is() {
 backup_conditions() {
   local status
   status=$(api status -o json || true)
-  [ -n "$status" ] && equal "$(jq -r '.conditions[]?.kind | select(startswith("backup"))' <<<"$status" | xargs)" "$1"
+  [ -n "$status" ] &&
+    equal "$(jq -r '[.conditions[]?.kind] | unique[] | select(startswith("backup"))' <<<"$status" | xargs)" "$1"
 }
 # restic_alone DIRECTORY ARGUMENTS...: with the owner's password.
 restic_alone() { restic --no-cache --no-lock --password-file "$FLEET/password" -r "$@"; }

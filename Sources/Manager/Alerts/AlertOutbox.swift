@@ -97,6 +97,9 @@ struct AlertOutbox {
 
   /// Old notices are dropped only here, so that a cluster at rest writes nothing.
   private mutating func add(_ notice: AlertNotice, now: Timestamp) {
+    // A backup server that fails every volume must leave room for the conditions of nodes and services.
+    let similar = receiver.notices.count { $0.endedAt == nil && $0.condition.subject == notice.condition.subject }
+    if similar >= Self.mostNotices / 4 { return }
     let isFull = receiver.notices.count >= Self.mostNotices
     receiver.notices.removeAll { old in
       guard old.isDelivered, let endedAt = old.endedAt else { return false }

@@ -1,38 +1,29 @@
 import ClusterModel
 import ClusterStore
 
-/// One condition for all the backups of a destination, because an unreachable server fails every volume.
+/// One condition for each volume of a destination, so that an old failure does not hide a new one.
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] { find(in: inputs.view, now: inputs.now) }
 
   static func find(in view: StoreView, now: Timestamp) -> [Condition] {
     view.backupDestinations.flatMap { destination in
-      let entries = BackupStatus(of: destination, in: view, now: now).entries
-      let upkeep = entries.filter(\.isUpkeep).map { failure(of: $0, at: destination.name) }
-      return upkeep + [backups(entries.filter { !$0.isUpkeep }, at: destination.name)].compactMap(\.self)
+      BackupStatus(of: destination, in: view, now: now).entries.compactMap {
+        $0.isUpkeep ? failure(of: $0, at: destination.name) : backup($0, at: destination.name)
+      }
     }
   }
 
-  private static func backups(_ entries: [BackupStatus.Entry], at name: String) -> Condition? {
-    var affected: [BackupStatus.Entry] = []
-    var parts: [String] = []
-    for state in [BackupStatus.State.failed, .incomplete, .overdue] {
-      let found = entries.filter { $0.state == state }
-      affected += found
-      if found.isEmpty { continue }
-      parts.append("\(state == .failed ? "has" : "is") \(state.rawValue) for \(found.map(\.name).abridgedList)")
-    }
-    guard let worst = affected.first else { return nil }
+  private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
+    guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
+    let state = entry.state.rawValue
     var condition = Condition(
-      "backup-\(worst.state.rawValue)", .critical, ConditionSubject("backup", name), incident: "backup",
-      since: worst.since, summary: "backup \(name) \(parts.joined(separator: ", and "))", nextStep: "warren backup list"
-    )
-    condition.detail = worst.reason
-    condition.stacks = affected.compactMap(\.item?.stack).filter { !$0.isEmpty }
-    // A silenced node must not hide that the state has no backup.
-    if affected.allSatisfy({ $0.item != nil }) {
-      condition.nodes = Set(affected.compactMap(\.item?.volume.nodeID)).sorted()
-    }
+      "backup-\(state)", .critical, ConditionSubject("backup", name),
+      incident: entry.item?.volume.id.rawValue ?? "state", since: entry.since,
+      summary: "backup \(name) \(entry.state == .failed ? "has" : "is") \(state) for \(entry.name)",
+      nextStep: "warren backup list")
+    condition.detail = entry.reason
+    if let stack = entry.item?.stack, !stack.isEmpty { condition.stacks = [stack] }
+    if let node = entry.item?.volume.nodeID { condition.nodes = [node] }
     return condition
   }
 

@@ -54,7 +54,9 @@ enum Conditions {
 
 extension Condition {
   /// A shortened list must still show a lost quorum or node, which may be the cause of the rest.
-  fileprivate var rank: Int { (severity == .critical ? 0 : 3) + (subject == .cluster ? 0 : subject.isNode ? 1 : 2) }
+  fileprivate var rank: Int {
+    (severity == .critical ? 0 : 4) + (["cluster", "node", "service"].firstIndex(of: subject.kind) ?? 3)
+  }
 
   fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
     func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }

@@ -97,10 +97,22 @@ import Testing
     #expect(BackupConditions.find(in: view, now: hour(34)).map(\.kind) == ["backup-overdue"])
   }
 
-  @Test mutating func failuresAreOneConditionThatSendsNoOutput() {
-    run("db", ["a", "b"])
-    for name in ["a", "b"] { record(name) { $0.fail("output") } }
-    #expect(BackupConditions.find(in: view, now: hour(4)).map(\.summary) == ["backup nightly has failed for a, b"])
+  @Test mutating func eachFurtherVolumeThatFailsIsSent() {
+    let names = (1...30).map { "v\($0)" }
+    run("db", names)
+    var history = ConditionHistory()
+    var outbox = AlertOutbox(AlertReceiver(id: "a", name: "phone"))
+    var sent: [AlertNotice] = []
+    for name in names {
+      record(name) { $0.fail("output") }
+      let conditions = BackupConditions.find(in: view, now: hour(4))
+      for _ in 0..<2 { history.observe(conditions, after: .seconds(60), now: hour(4)) }
+      outbox.advance(history, unheard: [], in: view, now: hour(4))
+      sent += outbox.due(at: hour(4)) ?? []
+      outbox.delivered(sent)
+    }
+    // Up to the limit for one subject, and with no recovery in between.
+    #expect(sent.map(\.condition.summary) == names.prefix(25).map { "backup nightly has failed for \($0)" })
   }
 
   @Test mutating func otherClustersAndFormerVolumesAreNotPruned() throws {
