@@ -158,6 +158,7 @@ package struct VolumeDirectories: Sendable {
     let path = try path(id)
     unlink("\(path).filling")
     unlink(try PathNotes(directories: self).file(id))
+    unlink(try InnerMounts(of: id, in: self).file)
     try await discard(path)
     try await discard(try trash.path(id))
   }

@@ -197,6 +197,22 @@ import Testing
     #expect(error?.message.contains(reason) == true)
   }
 
+  @Test func aDiskInsideThePathMustStayMounted() async throws {
+    try await scratch.shell("mkdir source/disk; mount -t tmpfs tmpfs source/disk; echo a >source/disk/a")
+    do {
+      defer { umount2("\(scratch.base)/source/disk", Int32(MNT_DETACH)) }
+      try await copy()
+    }
+    #expect(try await scratch.shell("cat volumes/v.copy/data/disk/a") == "a\n")
+    for _ in 0..<2 {
+      let error = await #expect(throws: WarrenError.self) { try await copy() }
+      #expect(error?.code == .dataLoss)
+    }
+    try await scratch.shell("rmdir source/disk")
+    try await copy()
+    try await expectEqual()
+  }
+
   @Test func onlyIdleUnwantedCopiesAreRemoved() async throws {
     try await scratch.shell("mkdir -p volumes/kept.copy volumes/old.copy volumes/kept.dump volumes/old/data")
     try await store.withCopy(of: ["v": try await locate()], freeze: { try await $0() }) { _ in

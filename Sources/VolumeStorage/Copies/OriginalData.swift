@@ -31,6 +31,7 @@ package struct OriginalData: Sendable {
     {
       throw WarrenError(.dataLoss, "\(given) had data and is empty; its disk may not be mounted at \(point); mount it")
     }
+    try InnerMounts(of: id, in: directories).check(below: path)
   }
 
   /// Blocks. Nil when there is no such file.

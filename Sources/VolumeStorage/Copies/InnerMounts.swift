@@ -1,0 +1,33 @@
+import ClusterModel
+import Foundation
+
+/// The mount points that were below a path when it was last copied. A backup must not succeed without their files.
+struct InnerMounts {
+  /// Holds their paths, separated by NUL. It is beside the path's note, because a copy may be removed at any time.
+  let file: String
+  private let directory: String
+
+  init(of id: String, in directories: VolumeDirectories) throws {
+    file = "\(try PathNotes(directories: directories).file(id)).mounts"
+    directory = directories.notesRoot
+  }
+
+  /// Notes the present ones. Blocks.
+  /// - Throws: `dataLoss` when one has become an empty directory.
+  func check(below path: String) throws {
+    let bytes = FileManager.default.contents(atPath: file) ?? Data()
+    let noted = bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+    // Before the table is read, since opening a directory makes an automounter mount it.
+    let empty = noted.filter { $0.isWithin(path) && (try? firstNames(1, in: $0))?.isEmpty == true }
+    let present = try MountTable.current().mountPoints.filter { $0 != path && $0.isWithin(path) }.sorted()
+    if let gone = empty.first(where: { !present.contains($0) }) {
+      throw WarrenError(
+        .dataLoss,
+        "\(gone) was a mount point and is empty; mount its disk, or remove that directory to back up without it")
+    }
+    guard present != noted else { return }
+    // A full disk must not prevent a backup. The next one tries again.
+    mkdir(directory, 0o700)
+    try? replaceFile(file, with: Data(present.joined(separator: "\0").utf8))
+  }
+}
