@@ -59,6 +59,13 @@ package actor ImageStore {
         "no node that can be reached has the image \(reference) on record, and its pull policy is never; "
           + "use 'warren image load', or build it again")
     }
+    // Podman and buildah give local builds this name. Port 80 of the node may lead to a task on any worker.
+    if copy == nil, reference.registry == "localhost", reference.digest == nil {
+      throw WarrenError(
+        .notFound,
+        "no node that can be reached has the image \(reference) on record; use 'warren image load', or build it again; "
+          + "for a registry on this node, add its port to the name or use 'warren image pull'")
+    }
     if reference.digest == nil, let digest = try? Digest(digest) {
       let pinned = reference.pinned(to: digest)
       if let image = try await local(pinned) { return image }

@@ -53,3 +53,6 @@ check "the first node prunes it" says "$registry/loaded:1" api image prune --nod
 check "a third copies it from the second" place loaded h1
 check "with the same digest" equal "$(field loaded h1 digest)" "$digest"
 check "which is the recorded one" says Z field loaded h1 recordedAt
+
+check "a service names a local build that no node has" api service create absent --image localhost/absent:1 --detach
+check "no registry is asked for it" eventually 30 says 'on record' api service ps absent -o json
