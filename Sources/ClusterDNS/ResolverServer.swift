@@ -115,7 +115,15 @@ final class ResolverServer: Sendable {
   private func forward(_ query: DNSQuery, of client: Client, overTCP: Bool) -> [UInt8] {
     let response = (client.forwarder ?? state.withLock { $0.forwarder }).ask(query, overTCP: overTCP)
     state.withLock { $0.counts[response == nil ? "failed" : "forwarded", default: 0] += 1 }
-    return response ?? query.reply(.serverFailure)
+    guard let response else { return query.reply(.serverFailure) }
+    // A cache would take NXDOMAIN for one type of an alias to deny its addresses too (RFC 2308, section 5).
+    let isDenied = response.count > 3 && UInt16(response[3] & 0x0F) == DNSQuery.ResponseCode.noSuchName.rawValue
+    return isDenied && hasAddresses(query.name, for: client) ? query.reply(.noError) : response
+  }
+
+  private func hasAddresses(_ name: String, for client: Client) -> Bool {
+    let answer = state.withLock { $0.zone.answer(name, type: DNSQuery.RecordType.address, from: client.address) }
+    return if case .records = answer { true } else { false }
   }
 
   /// False when the client, or all together, have too many threads.

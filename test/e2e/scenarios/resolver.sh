@@ -16,9 +16,10 @@ on h1 "${dnsmasq[@]}" --listen-address=127.0.0.1 --host-record=outside.lan,192.0
 on h1 setsid -f python3 "$E2E/slow-dns.py" serve 127.0.0.2 </dev/null >/dev/null 2>&1
 check "a cluster begins" starts h1 cluster init --node-id h1
 load_image h1 >/dev/null
-check "a service has a domain as its alias" service web --network-alias example.test
+check "a service has a domain as its alias" service web --network-alias example.test --network-alias db.lan
 check "its address is the service's" resolves h1 web "$(virtual_ip web)" example.test
 check "its other records are the domain's" resolves h1 web proof example.test TXT
+check "an alias that the upstream denies still exists" says NOERROR inside h1 web dig @127.0.0.11 db.lan TXT
 
 # Nothing listens on the first of them.
 check "a service has its own servers" service own --dns 127.0.0.9 --dns 127.0.0.1
