@@ -95,8 +95,10 @@ struct BackupCoverage {
     var first: [String: Int] = [:]
     for index in entries.indices where entries[index].exclusion == nil && entries[index].item.policy.method == .copy {
       let volume = entries[index].item.volume
-      for use in uses[volume.id] ?? [] where use.writes {
-        let key = "\(volume.nodeID ?? "")/\(use.service)"
+      // The volumes of a stack that is down stay together, apart from those that a service of that name has now.
+      let writers = uses[volume.id]?.filter(\.writes).map(\.service) ?? volume.lastUsers.map { "former/\($0.service)" }
+      for writer in writers {
+        let key = "\(volume.nodeID ?? "")/\(writer)"
         first[key] = first[key] ?? index
         let old = entries[index].item.group
         let new = entries[first[key] ?? index].item.group

@@ -30,6 +30,10 @@ package struct RestorePlan: Sendable {
     if request.scope == .volume, request.newName.isEmpty, !request.isAlone {
       let isLeaving = records.contains { $0.nodeID != nil && !view.isReady($0.nodeID) }
       let isLost = records.contains { $0.hold == .lost }
+      // While its stack is down, only the snapshot tells what belongs together.
+      if let record = records.first, !ties.isWritten(record) {
+        records += choice.records(savedWith: record).filter { !ties.isWritten($0) }
+      }
       // The rest of a service has been restored or released already, if only this is still lost.
       records = (isLeaving ? ties.placed(with: records) : ties.written(with: records)).filter {
         !isLost || $0.hold == .lost

@@ -56,6 +56,14 @@ struct SnapshotChoice {
     return chosen
   }
 
+  /// The other records that were saved at the same moment as the snapshot which this one gets.
+  func records(savedWith record: ClusterVolume) -> [ClusterVolume] {
+    let own = snapshots.filter { $0.isOf(record) }
+    let whole = own.first { first in snapshots.count { $0.moment == first.moment } >= first.members }
+    guard let chosen = whole ?? own.first, chosen.members > 1 else { return [] }
+    return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
+  }
+
   private func record(of snapshot: BackupSnapshot) -> ClusterVolume {
     let stored = view.volumes.filter(snapshot.isOf).sorted { $0.id < $1.id }
     if let record = stored.first(where: { $0.owner?.isCurrent == true }) ?? stored.first { return record }

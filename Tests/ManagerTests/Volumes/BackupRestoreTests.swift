@@ -101,6 +101,17 @@ extension VolumeFixture {
     }
   }
 
+  @Test func volumesOfOneMomentComeBackTogetherWithoutTheirService() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addVolume("logs", "lines")
+      try await fixture.backUp(["data", "logs"], at: 1)
+      try await fixture.backUp(["data", "logs"], at: 2) { $0.isIncomplete = $0.name == "logs" }
+      let id = try await fixture.restore()
+      #expect(try await fixture.leading { try await fixture.finished(id) }.state == .succeeded)
+      #expect(try fixture.place() == "n1: data@1" && fixture.place(of: "logs") == "n1: logs@1")
+    }
+  }
+
   @Test func aDumpOnlyBecomesANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)

@@ -39,7 +39,8 @@ check "without a restart" still_run h1 "$containers"
 check "volume list shows it" listed '.name == "shop_rows" and .lastBackupAt'
 lines() {
   restic_alone "$FLEET/repository/volumes" dump \
-    "$(jq -r --arg name "$1" '.[] | select(.name | startswith($name)).result.snapshotId' "$log/run.json")" /data/log | wc -l
+    "$(jq -r --arg name "$1" '.[] | select(.name | startswith($name)).result.snapshotId' "$log/run.json")" \
+    /data/log | wc -l
 }
 is_one_moment() {
   local a b
@@ -52,3 +53,7 @@ check "the data changes" run shop_app 'echo later >/a/marker; echo later >/b/mar
 check "backup restore" api backup restore --stack shop --yes
 check "brings back the volume" has shop_app /a saved
 check "and the path" has shop_app /b saved
+
+check "the stack is taken down" api stack delete shop
+check "and backed up" back_up
+check "a restore of one volume still takes the path along" says /srv/shop/files api backup restore shop_rows --yes
