@@ -61,7 +61,13 @@ extension ManagerAPI {
     let name = request.volume.isEmpty ? "" : try store.view.volumeIfAny(request.volume)?.backupName ?? request.volume
     try await context.whileConnected {
       for destination in destinations {
-        for snapshot in try await BackupRepository(destination, try backupContext()).snapshots() {
+        let repository = BackupRepository(destination, try backupContext())
+        let snapshots: [BackupSnapshot]
+        do { snapshots = try await repository.snapshots() } catch let error as WarrenError {
+          guard let other = destinations.first(where: { $0.id != destination.id }) else { throw error }
+          throw WarrenError(error.code, "\(error.message), or list another with --destination \(other.name)")
+        }
+        for snapshot in snapshots {
           guard ["", snapshot.name].contains(name), ["", snapshot.stack].contains(request.stack) else { continue }
           try await response.write(snapshot.wire(at: destination.name))
         }

@@ -56,7 +56,19 @@ package struct RestorePlan: Sendable {
       throw listing.errors.first
         ?? WarrenError(.failedPrecondition, "the volumes or their snapshots have changed; run the restore again")
     }
+    if let error = listing.errors.first, request.choices.isEmpty, request.at == nil, request.newName.isEmpty {
+      try requireNewest(in: view, unread: error)
+    }
     warnings += listing.warnings
+  }
+
+  private func requireNewest(in view: StoreView, unread error: WarrenError) throws(WarrenError) {
+    for item in items where view.lastBackup(of: item.record.id) ?? .epoch > item.snapshot.time + .seconds(1) {
+      throw WarrenError(
+        .failedPrecondition,
+        "the newest backup of \(item.record.name) is out of reach; \(error.message); "
+          + "to restore an older one, choose its destination with --destination")
+    }
   }
 
   init(
@@ -80,7 +92,13 @@ package struct RestorePlan: Sendable {
       !usable.contains { record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id) }
     }
     for record in records where !outermost.contains(where: record.isInside) {
-      if let text = Self.obstacle(to: record, chosen[record.id]) { warnings.append(record.finding(.dataMissing, text)) }
+      guard var text = Self.obstacle(to: record, chosen[record.id]) else { continue }
+      if chosen[record.id] == nil, !request.destination.isEmpty, view.backupDestinations.count > 1 {
+        text =
+          "\(record.placeText) has no backup in \(request.destination), or none that old; "
+          + "to look in all destinations: warren backup restore \(record.backupName)"
+      }
+      warnings.append(record.finding(.dataMissing, text))
     }
     for (home, group) in Dictionary(grouping: outermost, by: { $0.nodeID ?? chosen[$0.id]?.node }) {
       let confirmed = group.first.flatMap { chosen[$0.id] }.flatMap { request.choices[$0.id] }

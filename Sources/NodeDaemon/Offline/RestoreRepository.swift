@@ -38,11 +38,14 @@ package struct RestoreRepository: Sendable {
     if destination.stack.isEmpty { request.destination = destination.name }
     let loss = MachineLoss(node: node, keepsWorkers: keepsWorkers, request: request)
     view = loss(view, before: before)
-    let lost = view.volumes.filter { $0.hold == .lost }.map(\.name).sorted()
+    let lost = view.volumes.filter { $0.hold == .lost }
+    let unread = view.backupDestinations.filter { !request.destination.isEmpty && $0.id != destination.id }
     let images = view.images.map(\.id.rawValue).sorted()
     let lists: KeyValuePairs = [
       "Takes the place of": loss.predecessor(in: before).map { [$0.id.rawValue] } ?? [],
-      "Data to restore after the start": lost,
+      "Data to restore after the start": lost.map(\.name).sorted(),
+      "Paths whose disks must be mounted before the start": Set(lost.compactMap(\.hostPath)).sorted(),
+      "Destinations that are not read, and may have newer data": unread.map(\.name).sorted(),
       "Services that need another node": loss.excludedServices(in: view),
       "Images to load or build again": keepsWorkers ? [] : images,
     ]

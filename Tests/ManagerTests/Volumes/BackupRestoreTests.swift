@@ -112,6 +112,25 @@ extension VolumeFixture {
     }
   }
 
+  @Test func anUnreachableDestinationWithANewerBackupStopsARestore() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.backUp(["data"], at: 1)
+      try await fixture.store.update { transaction in
+        var record = BackupRecord(try transaction.view.findVolume("data").id.rawValue, at: "d2")
+        record.succeed(at: Timestamp(seconds: 100))
+        try transaction.put(BackupDestination(id: "d2", name: "remote", repository: "/remote"))
+        try transaction.put(record)
+      }
+      var request = RestoreRequest(.volume, name: "data")
+      var listing = try await fixture.disks.backups.list(for: request, in: fixture.view)
+      listing.errors = [WarrenError(.failedPrecondition, "remote cannot be read")]
+      let refusal = #expect(throws: WarrenError.self) { try RestorePlan(request, from: listing, in: fixture.view) }
+      #expect(refusal?.message.contains("--destination") == true)
+      request.destination = "nightly"
+      #expect(try await fixture.plan(request).choices == ["data@1": "n1"])
+    }
+  }
+
   @Test func aDumpOnlyBecomesANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
