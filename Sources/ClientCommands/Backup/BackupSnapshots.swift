@@ -19,8 +19,7 @@ struct BackupSnapshots: AsyncParsableCommand {
     var identifier: String { snapshot.id }
     var cells: [String] {
       let kind = snapshot.kind + (snapshot.incomplete ? " (incomplete)" : "")
-      // Rounded up, so that it selects this snapshot as the time of a restore.
-      let time = TimeText.rfc3339(.init(seconds: snapshot.time.seconds + (snapshot.time.nanos > 0 ? 1 : 0)))
+      let time = TimeText.rfc3339(.init(seconds: snapshot.time.seconds))
       let node = snapshot.nodeID.isEmpty ? "-" : snapshot.nodeID
       return [String(snapshot.id.prefix(8)), time, snapshot.name, kind, node, snapshot.destination, snapshot.clusterID]
     }
