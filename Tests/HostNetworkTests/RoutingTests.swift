@@ -237,4 +237,18 @@ import Testing
     router.apply(Changes(updated: (1...NodeRoutes.maximumVirtualIPs).map(Self.service)))
     #expect(router.nodeRoutes?.virtualIPs == [Self.range.virtualIPs])
   }
+
+  @Test mutating func aWithdrawnVirtualIPRefusesAndANewOneTakesOverItsFlows() {
+    var rules = ClusterRules(Self.configuration)
+    router.apply(Changes(updated: [Self.task(on: 1)]))
+    #expect(rules.apply(router.takeUpdate()!).map(\.backend) == [Self.range.virtualIPs[1]])
+    _ = rules.takeScript()
+    router.apply(Changes(removed: ["service/s0"]))
+    _ = rules.apply(router.takeUpdate()!)
+    #expect(rules.takeScript().text.contains("add element ip warren0.cluster idle { 10.79.0.1 }"))
+    #expect(router.nodeRoutes?.virtualIPs.count == 1)
+    router.apply(Changes(updated: [Self.service(0)]))
+    _ = rules.apply(router.takeUpdate()!)
+    #expect(rules.takeScript().text.contains("delete element ip warren0.cluster idle { 10.79.0.1 }"))
+  }
 }

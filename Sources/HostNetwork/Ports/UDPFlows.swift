@@ -11,6 +11,11 @@ package enum UDPFlows {
   static func forget(_ departed: [(virtualIP: IPv4Address, backend: IPv4Address)], of all: IPv4Subnet) async {
     // One call for all virtual IPs moves healthy flows too, but each call walks the kernel's whole table.
     var departed = departed
+    if departed.count(where: { $0.virtualIP == $0.backend }) > 16 {
+      // Flows to a virtual IP that was not known were masqueraded, which few healthy ones are.
+      await delete(["--orig-dst", "\(all)", "--src-nat"])
+      departed.removeAll { all.contains($0.backend) && $0.virtualIP == $0.backend }
+    }
     if departed.count(where: { all.contains($0.virtualIP) }) > 16 {
       await delete(["--orig-dst", "\(all)"])
       departed.removeAll { all.contains($0.virtualIP) }

@@ -21,6 +21,7 @@ struct ClusterRules {
   private var fixed = FixedAddresses()
   /// The blocks and lanes of all nodes.
   private(set) var subnets: Set<IPv4Subnet> = []
+  private var withdrawn: [Element] = []
   /// How many routes want each element: tasks with the host's network share their address.
   private var wanted: [Element: Int] = [:]
   /// The elements that were touched since the last script, and whether the kernel has them.
@@ -38,7 +39,7 @@ struct ClusterRules {
   /// The next script replaces the table.
   mutating func invalidate() { isWritten = false }
 
-  /// - Returns: the backends that have left a virtual IP or a fixed address.
+  /// - Returns: the backends that have left a virtual IP or a fixed address. A new address was its own backend.
   mutating func apply(_ update: RoutingUpdate) -> [(virtualIP: IPv4Address, backend: IPv4Address)] {
     node = update.node
     let groups = Set(update.routes.values.flatMap { local($0.endpoints).map(\.networks) })
@@ -58,19 +59,21 @@ struct ClusterRules {
       if let virtualIP = old.record?.virtualIP {
         departed += Set(old.targets.map(\.address)).subtracting(route.targets.map(\.address)).map { (virtualIP, $0) }
       }
+      if old.record == nil, let virtualIP = route.record?.virtualIP { departed.append((virtualIP, virtualIP)) }
       guard fits else { continue }
       count(old, -1)
       count(route, 1)
     }
     if fits {
-      count(elements(of: oldFixed), -1)
+      count(elements(of: oldFixed) + withdrawn, -1)
     } else {
       let all = Set(routes.values.flatMap { local($0.endpoints).map(\.networks) })
       layout = ClusterLayout(range: update.range, blocks: update.blocks, groups: all, translated: fixed.networks)
       (wanted, isWritten) = ([:], false)
       for route in routes.values { count(route, 1) }
     }
-    count(elements(of: fixed), 1)
+    withdrawn = update.withdrawn.map { Element(set: "idle", key: "\($0)") }
+    count(elements(of: fixed) + withdrawn, 1)
     let counted = fits ? subnets : []
     subnets = update.subnets
     count(counted.subtracting(subnets).flatMap(Self.elements(covering:)), -1)

@@ -37,6 +37,8 @@ package struct RoutingUpdate: Sendable {
   package var blocks: [IPv4Subnet]
   /// The blocks and lanes of all nodes.
   var subnets: Set<IPv4Subnet> = []
+  /// Virtual IPs that have left the view. Connections to them are refused.
+  var withdrawn: Set<IPv4Address> = []
   /// An empty route is a service that is gone.
   package var routes: [ServiceID: ServiceRoute]
 }
@@ -44,6 +46,8 @@ package struct RoutingUpdate: Sendable {
 /// A node's view of the cluster network, and the backends that follow from it. Pure. A change costs as much as the services
 /// that it touches, however many others there are.
 package struct ServiceRouter: Sendable {
+  private static let maximumWithdrawn = 128
+
   private let node: NodeID
   package private(set) var records: [String: NetworkRecord] = [:]
   package private(set) var range: ClusterRange?
@@ -62,6 +66,8 @@ package struct ServiceRouter: Sendable {
   /// Tasks that the managers have reported as serving since their node's own list last changed. A probe may be lost.
   private var newlyServing: Set<TaskID> = []
   private var lost: Set<NodeID> = []
+  /// The virtual IPs that left the view last. Clients may have cached them, and must not reach the default gateway.
+  private var withdrawn: [IPv4Address] = []
   private var changed: Set<ServiceID> = []
 
   package init(node: NodeID) { self.node = node }
@@ -77,7 +83,8 @@ package struct ServiceRouter: Sendable {
     guard let range, let own = peers[node] else { return nil }
     let virtualIPs =
       services.count > NodeRoutes.maximumVirtualIPs
-      ? [range.virtualIPs] : services.values.map { IPv4Subnet(address: $0.virtualIP, prefixLength: 32) }
+      ? [range.virtualIPs]
+      : (services.values.map(\.virtualIP) + withdrawn).map { IPv4Subnet(address: $0, prefixLength: 32) }
     return NodeRoutes(
       range: range.subnet, blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
   }
@@ -97,6 +104,7 @@ package struct ServiceRouter: Sendable {
       records[id] = updated[id]
       if let new = updated[id] { index(new, isPresent: true) }
     }
+    withdrawn = withdrawn.suffix(Self.maximumWithdrawn)
     return differing
   }
 
@@ -144,7 +152,8 @@ package struct ServiceRouter: Sendable {
       for new in route.backends where !new.hasHostNetwork { inUse[new.node, default: []].insert(new.address) }
     }
     let subnets = range.subnets(of: peers.values)
-    return RoutingUpdate(node: node, range: range, blocks: own.blocks, subnets: subnets, routes: routes)
+    return RoutingUpdate(
+      node: node, range: range, blocks: own.blocks, subnets: subnets, withdrawn: Set(withdrawn), routes: routes)
   }
 
   private func route(of service: ServiceID) -> ServiceRoute {
@@ -203,6 +212,7 @@ package struct ServiceRouter: Sendable {
       changed.formUnion((byNode[node] ?? [:]).values.map(\.service))
     case .service(let service):
       services[service.id] = isPresent ? service : nil
+      if isPresent { withdrawn.removeAll { $0 == service.virtualIP } } else { withdrawn.append(service.virtualIP) }
       changed.insert(service.id)
     case .endpoint(let endpoint):
       byService[endpoint.service, default: [:]][endpoint.id] = isPresent ? endpoint : nil

@@ -33,6 +33,23 @@ for address in 10.73.0.53 10.168.2.53 10.169.0.7 10.175.0.255; do
   check "and so does its task" inside h2 web curl -fsS -m 3 "http://$address/"
 done
 
+echo "  -- virtual IPs that come and go"
+api network create other >/dev/null
+check "a service that h2 does not know" service late --network other --constraint node.id==h1
+vip=$(virtual_ip late)
+on h2 sysctl -qw net.netfilter.nf_conntrack_udp_timeout=600
+sends() { inside h2 web bash -c "echo >/dev/udp/$vip/7"; }
+stray_flows() { equal "$(on h2 conntrack -L -p udp --reply-src "$vip" 2>/dev/null | wc -l)" "$1"; }
+sends
+check "a flow to it takes the default route" eventually 10 stray_flows 1
+check "it joins the client's network" api service update late --network-add default
+check "and that flow is forgotten" eventually 20 stray_flows 0
+check "it is deleted" api service delete late
+check "and its name is gone" eventually 20 resolves h2 web "" late.warren.internal
+check "its address is refused" is_refused reaches h2 web "$vip"
+sends
+check "and nothing goes to the gateway" stray_flows 0
+
 echo "  -- a DNS server in another node's block"
 check "a worker joins" joins h3
 check "and is told of the clash" grep 'outside the cluster network.*10.168.1.53' "$log/h3.log"
