@@ -114,6 +114,11 @@ package actor NodeFirewall {
   /// Resets the connections to and from the tasks of dead nodes. The rules must no longer lead there.
   package func resetConnections(of blocks: [IPv4Subnet]) async { await recover { FlowRecovery($0, lost: blocks) } }
 
+  /// Resets those connections to and from these blocks that their other end has forgotten.
+  package func checkConnections(of blocks: [IPv4Subnet]) async {
+    if !blocks.isEmpty { await recover { FlowRecovery($0, suspect: blocks) } }
+  }
+
   private func recover(_ plan: ([TrackedFlow]) -> FlowRecovery) async {
     do { try await plan(TrackedFlow.all()).perform() } catch {
       logger.warning("network.connections-not-checked", metadata: ["error": "\(error)"])

@@ -22,6 +22,12 @@ struct FlowRecovery {
     }
   }
 
+  /// After a node may have rebooted. Connections that it still knows are not affected.
+  init(_ flows: [TrackedFlow], suspect blocks: [IPv4Subnet]) {
+    self.init(flows, lost: blocks)
+    deletions = []
+  }
+
   /// After the rules were missing. A server that sent meanwhile was reset, and its client was not told. A flow that
   /// began meanwhile stays untranslated for as long as its client retries.
   /// - Parameters:

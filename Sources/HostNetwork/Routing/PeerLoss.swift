@@ -6,16 +6,25 @@ package import ClusterModel
 package struct PeerLoss: Sendable {
   /// 15 to 20 s, with a tick every 5 s.
   private static let limit = 4
+  /// A rebooted node answers for a task only once that has its link again.
+  private static let checkTicks = 4
 
   private var silentTicks: [NodeID: Int] = [:]
   private var blocks: [NodeID: [IPv4Subnet]] = [:]
+  /// The peers that had containers when they last said so.
+  private var occupied: Set<NodeID> = []
+  private var checksLeft: [NodeID: Int] = [:]
   package private(set) var lost: Set<NodeID> = []
 
   package init() {}
 
+  /// The blocks of peers that may have rebooted, and so may have forgotten their connections.
+  package var suspectBlocks: [IPv4Subnet] { checksLeft.keys.flatMap { blocks[$0] ?? [] } }
+
   /// - Returns: whether `update` has news.
   package mutating func tick() -> Bool {
     silentTicks = silentTicks.mapValues { $0 + 1 }
+    checksLeft = checksLeft.compactMapValues { $0 > 0 ? $0 - 1 : nil }
     return silentTicks.values.contains(Self.limit)
   }
 
@@ -25,6 +34,10 @@ package struct PeerLoss: Sendable {
     // Such a peer is no longer probed, and the managers have given up its tasks.
     let abandoned = Set(silentTicks.keys).subtracting(wanted)
     let silent = wanted.filter { health[$0]?.isSilent == true }
+    // A quick reboot may fall between two probes. It shows as a node without containers.
+    let wereOccupied = exchange(&occupied, with: wanted.filter { health[$0]?.tasks?.owners.isEmpty == false })
+    let suspects = Set(silentTicks.keys).subtracting(silent).union(wereOccupied.subtracting(occupied))
+    for peer in suspects { checksLeft[peer] = Self.checkTicks }
     silentTicks = Dictionary(uniqueKeysWithValues: silent.map { ($0, silentTicks[$0] ?? 0) })
     let before = exchange(&lost, with: Set(silentTicks.filter { $0.value >= Self.limit }.keys))
     let known = exchange(&blocks, with: router.peers.mapValues(\.blocks))

@@ -114,8 +114,8 @@ package actor ClusterRouting {
     try await writeRules()
     // Without a view, a resolver that still runs knows more than a new one would.
     if router.range != nil {
-      let containers = addresses.map { id, address in
-        (id, resolverClient(id, at: address, of: running.first { $0.container.id == id }?.container.task))
+      let containers = running.map(\.container).compactMap { container in
+        addresses[container.id].map { (container.id, resolverClient(container.id, at: $0, of: container.task)) }
       }
       await resolver.restore(Dictionary(uniqueKeysWithValues: containers))
     }
@@ -136,9 +136,9 @@ package actor ClusterRouting {
   }
 
   private func resolverClient(
-    _ id: String, at address: IPv4Address, of task: ClusterTask?
+    _ id: String, at address: IPv4Address, of task: ClusterTask
   ) -> ResolverSupervisor.Container {
-    .init(address: address, namespace: network.namespacePath(id), servers: task?.spec.container.options.dns ?? [])
+    .init(address: address, namespace: network.namespacePath(id), servers: task.spec.container.options.dns)
   }
 
   /// Lets go of every container for which the answer is false.
@@ -182,6 +182,7 @@ package actor ClusterRouting {
   func tick(linksWereRepaired: Bool) async {
     if loss.tick() { work.continuation.yield() }
     if linksWereRepaired { await mesh.repair() }
+    await network.firewall.checkConnections(of: loss.suspectBlocks)
   }
 
   func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }

@@ -47,6 +47,8 @@ check "a connection" connects paused web 7000 inside h2 client
 fleet_cut h3
 sleep 5
 fleet_heal h3
+# Long enough for the node to check its connections.
+sleep 10
 answer paused
 check "survives a short cut" connection_is paused answered
 check "a connection to the virtual IP" connects virtual web 7000 inside h2 client
@@ -60,6 +62,14 @@ echo "        after $(($(now_ms) - died)) ms"
 check "new ones are refused" is_refused reaches h2 client web
 fleet_heal h3
 check "until the node is back" eventually 60 reaches h2 client web
+
+check "a connection" connects rebooted web 7000 inside h2 client
+fleet_cut h3
+fleet_power_off h3
+fleet_boot h3
+launches h3 start
+check "is reset after a quick reboot" connection_is rebooted reset
+check "which logs no error of the resolver" not grep resolver.not-restored "$log/h3.log"
 
 echo "  -- deleted links"
 for change in "link set warren-mesh down" "route flush dev warren-mesh" "link delete warren-mesh" \
