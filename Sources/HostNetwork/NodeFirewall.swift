@@ -13,8 +13,8 @@ package actor NodeFirewall {
   private var published: [String: PublishedTask] = [:]
   /// The backends of mesh ports that are on other nodes.
   private var remote: [ServiceID: [PublishedTask]] = [:]
-  /// The ports of each container, whether it serves or not.
-  private var containerPorts: [String: [PublishedPort]] = [:]
+  /// The containers that have ports or the host's network, whether they serve or not.
+  private var portUsers: [String: ClusterTask] = [:]
   private var reservations = PortReservations()
   private var cluster: ClusterRules
   /// The table of ports has to be written.
@@ -35,10 +35,11 @@ package actor NodeFirewall {
     cluster = ClusterRules(configuration)
   }
 
-  /// Keeps other programs from binding a container's ports. No ports end its reservation.
-  package func reserve(_ ports: [PublishedPort], for id: String) {
-    let new = ports.isEmpty ? nil : ports
-    if exchange(&containerPorts[id], with: new) != new { updateReservations() }
+  /// Keeps other programs from binding a container's ports.
+  /// - Parameter task: nil ends its reservation.
+  package func reservePorts(of task: ClusterTask?, for id: String) {
+    let new = task.flatMap { $0.spec.ports.isEmpty && $0.spec.network != .host ? nil : $0 }
+    if exchange(&portUsers[id], with: new) != nil || new != nil { updateReservations() }
   }
 
   /// Reserves the ports that another program had when they were last tried.
@@ -49,7 +50,10 @@ package actor NodeFirewall {
 
   private func updateReservations() {
     let known = reservations.failures
-    reservations.reserve(Array(containerPorts.values.joined()) + remote.values.joined().flatMap(\.ports))
+    // A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
+    let exempt = Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
+    let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports)
+    reservations.reserve(local + remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports))
     let new = reservations.failures.filter { known[$0.key] == nil }
     guard let (port, error) = new.first else { return }
     let reason = HostPorts.holder(of: port).map { "\($0) has it, and gets no traffic" } ?? "\(error)"
@@ -124,6 +128,8 @@ package actor NodeFirewall {
       logger.warning("network.connections-not-checked", metadata: ["error": "\(error)"])
     }
   }
+
+  package var isForwarding: Bool { forwarding.isOn }
 
   /// Whether the kernel has the cluster network's table, from this process or an earlier one.
   package func hasClusterRules() async -> Bool {

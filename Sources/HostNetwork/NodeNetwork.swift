@@ -65,7 +65,7 @@ package final class NodeNetwork: Sendable {
   /// Removes the container's ports, link, address and namespace. Fine when part or all of it is gone.
   package func detach(_ id: String) async throws {
     try await firewall.withdraw(id)
-    await firewall.reserve([], for: id)
+    await firewall.reservePorts(of: nil, for: id)
     let (address, path) = (addresses[id], namespacePath(id))
     await keeper.forget(path)
     if let address { await UDPFlows.forget(to: address.description) }

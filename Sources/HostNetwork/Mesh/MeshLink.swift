@@ -69,7 +69,7 @@ struct MeshLink {
       if change.endpoint != nil || change.allowedIPs != nil || change.keepaliveSeconds != nil { changes.append(change) }
     }
     let routing = try RoutingSocket()
-    if routing.link(named: settings.device)?.isUp == false { _ = try routing.bringUp(settings.device) }
+    _ = try routing.bringUp(settings.device, mtu: mtu)
     // A manager's addresses have no prefix, whose route would compete with a worker's on the same machine.
     let bare = Set((plan.laneAddresses.map(\.address) + [plan.own.address]).map { LinkAddress(address: $0) })
     try routing.setAddresses(settings.isRelayOnly ? bare : plan.laneAddresses, of: settings.device, index: index)

@@ -83,6 +83,7 @@ struct ClusterLayout {
           type filter hook input priority 0; policy accept;
           ip saddr != @confined accept
           ct state established,related accept
+          ip daddr \(outside) goto refuse
           ip saddr vmap @senders
           drop
         }
@@ -96,6 +97,7 @@ struct ClusterLayout {
           oifname "\(links.bridge)" ip daddr \(range.virtualIPs) drop
           ct status dnat ct original ip daddr != \(range.virtualIPs) ip saddr != @confined accept
           iifname \(tasks) oifname != \(mesh) ip daddr \(outside) ip saddr != @confined accept
+          ip saddr @confined ip daddr \(outside) goto refuse
           iifname \(tasks) ip saddr vmap @senders
           iifname \(tasks) goto deny
           iifname \(mesh) ip daddr . meta l4proto . th dport @open accept

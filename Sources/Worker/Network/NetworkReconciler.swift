@@ -83,8 +83,8 @@ package struct NetworkReconciler: NodeReconciler {
       published[container.id] = PublishedTask(address: address.description, ports: container.task.spec.bridgedPorts)
     }
     for container in running.map(\.container) {
+      await network.firewall.reservePorts(of: container.task, for: container.id)
       guard let address = addresses[container.id] else { continue }
-      await network.firewall.reserve(container.task.spec.bridgedPorts, for: container.id)
       let namespace = network.namespacePath(container.id)
       await network.keeper.keep(namespace, address: address, fixed: container.task.spec.fixedAddresses)
     }
@@ -108,12 +108,13 @@ package struct NetworkReconciler: NodeReconciler {
       resolvConfFile: "\(files.directories.path(owner.id))/resolv.conf")
     let hostname = container.task.hostname(on: configuration.node)
     if spec.network == .host {
+      await network.firewall.reservePorts(of: container.task, for: container.id)
       try files.write(for: container, hostname: hostname)
       return try await create(inputs)
     }
     // Only the namespace and the files must exist before the process is made; its address may follow while runc works.
     try await network.makeNamespace(container.id)
-    await network.firewall.reserve(spec.bridgedPorts, for: container.id)
+    await network.firewall.reservePorts(of: container.task, for: container.id)
     async let connected = connect(container, progress: request.progress)
     // After the namespace: `renewNameServers` takes files without one for those of a container with the node's network.
     try files.write(for: container, hostname: hostname)
@@ -153,12 +154,13 @@ package struct NetworkReconciler: NodeReconciler {
       }
     case .removing:
       try await network.firewall.withdraw(container.id)
-      await network.firewall.reserve([], for: container.id)
+      await network.firewall.reservePorts(of: nil, for: container.id)
       await cluster?.keep { $0 != container.id }
     }
   }
 
   package func release(_ containerID: String) async throws {
+    await network.firewall.reservePorts(of: nil, for: containerID)
     if network.isAttached(containerID) { try await network.detach(containerID) }
     try files.directories.remove(containerID)
   }
@@ -206,6 +208,7 @@ package struct NetworkReconciler: NodeReconciler {
 
   private func upkeep() async {
     await network.firewall.retryReservations()
+    if await !network.firewall.isForwarding { await reopenFirewall() }
     let wereRepaired = await network.keeper.repair()
     await cluster?.tick(linksWereRepaired: wereRepaired)
   }

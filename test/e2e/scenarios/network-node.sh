@@ -39,6 +39,10 @@ check "the port of a task that is not ready is held" eventually 20 on h1 sh -c '
 check "and refuses" is_refused gets laptop h1:9101
 check "a stopped service" api service stop unready
 check "frees its port" eventually 20 binds 9101
+check "a service on port 80" service direct --publish 80:80
+check "moves to the host's network, start-first" \
+  api service update direct --publish-rm 80:80 --network-add host --update-order start-first
+check "without a crash" equal "$(running direct '.[0].status.attempt // 0')" 0
 
 echo "  -- deleted links"
 works() { reaches h1 client web && gets laptop h1:9100 && gets h1 127.0.0.1:9100 && gets h1 "$vip"; }
@@ -52,6 +56,8 @@ for change in "link delete warren0" "link set warren0 down" "address flush warre
   check "ip $change" on h1 sh -c "ip $change"
   check "is undone" eventually 20 works
 done
+on h1 sysctl -qw net.ipv4.ip_forward=0
+check "forwarding is turned on again" eventually 20 works
 ends KILL h1
 on h1 ip link delete warren0
 check "the daemon starts without its bridge" starts h1 start

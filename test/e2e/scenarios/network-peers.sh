@@ -32,7 +32,8 @@ for target in 10.250.0.12:8088 10.250.0.12:8089 10.250.0.12:8000 "${near%.*}.1:8
   check "another task reaches $target" eventually 10 asks client "$target"
   check "the internal one does not" not asks db "$target"
 done
-check "nor the other node" not asks db "${far%.*}.1:8000"
+check "a connection to the outside is refused at once" is_refused asks db 10.250.0.13:8000
+check "it does not reach the other node" not asks db "${far%.*}.1:8000"
 
 echo "  -- without a manager"
 www=/proc/$(running web '.[0].status.pid')/root/www
@@ -72,6 +73,8 @@ check "is reset after a quick reboot" connection_is rebooted reset
 check "which logs no error of the resolver" not grep resolver.not-restored "$log/h3.log"
 
 echo "  -- deleted links"
+on h2 ip link set warren-mesh mtu 1000
+check "the mesh gets its MTU back" eventually 30 on h2 sh -c 'ip link show warren-mesh | grep "mtu 1420"'
 for change in "link set warren-mesh down" "route flush dev warren-mesh" "link delete warren-mesh" \
   "link delete warren0"; do
   check "ip $change" on h2 sh -c "ip $change"
