@@ -73,7 +73,9 @@ extension StoreTransaction {
   @discardableResult
   mutating func start(_ operation: ClusterOperation) throws -> OperationID {
     let finished = view.operations.filter(\.isFinished).sorted { $0.meta.version > $1.meta.version }
-    for old in finished.dropFirst(Self.mostFinishedOperations) { try remove(old) }
+    // Later restores of lost data read its time limit.
+    let kept = view.firstRestoreOfLostData?.id
+    for old in finished.dropFirst(Self.mostFinishedOperations) where old.id != kept { try remove(old) }
     try put(operation)
     return operation.id
   }

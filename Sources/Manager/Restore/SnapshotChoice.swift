@@ -8,9 +8,12 @@ struct SnapshotChoice {
   private let view: StoreView
   /// The cluster's own first, then the newest first.
   private let snapshots: [BackupSnapshot]
+  /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
+  private let lostDataLimit: Timestamp?
 
   init(_ all: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
     self.view = view
+    lostDataLimit = request.at == nil ? view.firstRestoreOfLostData?.restore?.at : nil
     let usable = all.filter { snapshot in
       if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
       if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
@@ -45,7 +48,7 @@ struct SnapshotChoice {
 
   /// The newest snapshot of each. A moment of which only some were saved is passed over, if an earlier one is whole.
   func snapshots(of records: [ClusterVolume]) -> [VolumeID: BackupSnapshot] {
-    let series = records.map { record in snapshots.filter { $0.isOf(record) } }
+    let series = records.map(self.series(of:))
     let copied = series.filter { $0.first?.kind == .copy }
     func isWhole(_ snapshot: BackupSnapshot) -> Bool {
       snapshot.kind != .copy || copied.allSatisfy { $0.contains { $0.moment == snapshot.moment } }
@@ -58,10 +61,16 @@ struct SnapshotChoice {
 
   /// The other records that were saved at the same moment as the snapshot which this one gets.
   func records(savedWith record: ClusterVolume) -> [ClusterVolume] {
-    let own = snapshots.filter { $0.isOf(record) }
+    let own = series(of: record)
     let whole = own.first { first in snapshots.count { $0.moment == first.moment } >= first.members }
     guard let chosen = whole ?? own.first, chosen.members > 1 else { return [] }
     return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
+  }
+
+  private func series(of record: ClusterVolume) -> [BackupSnapshot] {
+    let own = snapshots.filter { $0.isOf(record) }
+    guard record.hold == .lost else { return own }
+    return own.filter { $0.isUsable(at: lostDataLimit) || $0.generation == view.cluster?.backupGeneration }
   }
 
   private func record(of snapshot: BackupSnapshot) -> ClusterVolume {
@@ -89,6 +98,11 @@ extension BackupSnapshot {
 }
 
 extension StoreView {
+  /// The operation that `cluster restore --from` has started.
+  var firstRestoreOfLostData: ClusterOperation? {
+    operations.first { $0.restore?.scope == .lost && $0.meta.createdAt == cluster?.restoration?.at }
+  }
+
   /// False for a snapshot of another cluster, of a restored twin, or of a machine that this cluster has given up.
   func hasMade(_ snapshot: BackupSnapshot) -> Bool {
     guard let cluster, snapshot.cluster == cluster.id else { return false }

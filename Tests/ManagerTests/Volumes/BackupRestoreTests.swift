@@ -131,6 +131,26 @@ extension VolumeFixture {
     }
   }
 
+  @Test func theTimeOfAClusterRestoreHoldsForLaterAttempts() async throws {
+    try await VolumeFixture.run { fixture in
+      for second: Int64 in [1, 5] { try await fixture.backUp(["data"], at: second) }
+      var first = RestoreRequest(.lost)
+      first.at = Timestamp(seconds: 2)
+      let before = fixture.view
+      let refounding = Refounding(manager: "n1", runsContainers: true, now: Timestamp(seconds: 9), backup: .epoch)
+      let loss = MachineLoss(node: try #require(before.node("n1")), keepsWorkers: false, request: first)
+      let view = loss(try refounding(before), before: before)
+      let all = fixture.disks.state.withLockedValue { $0.snapshots }
+      func chosen(_ request: RestoreRequest) throws -> [String] {
+        SnapshotChoice(all, for: request, in: view).snapshots(of: [try view.findVolume("data")]).values.map(\.id)
+      }
+      var named = RestoreRequest(.volume, name: "data")
+      #expect(try chosen(RestoreRequest(.lost)) == ["data@1"] && chosen(named) == ["data@1"])
+      named.at = Timestamp(seconds: 6)
+      #expect(try chosen(named) == ["data@5"])
+    }
+  }
+
   @Test func aDumpOnlyBecomesANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
