@@ -103,7 +103,7 @@ struct LostDataRestorer {
       if !plan.items.isEmpty { try await restorer.carryOut(plan, from: listing) }
       return plan.warnings
     } catch let error as WarrenError where ![.unavailable, .conflict].contains(error.code) {
-      return group.map { $0.finding(.dataMissing, error.message) }
+      return group.map { $0.finding(.dataMissing, "\($0.name): \(error.message)") }
     }
   }
 }

@@ -11,8 +11,7 @@ package struct RestorePlan: Sendable {
     let node: NodeID
 
     var text: String {
-      let time = Timestamp(seconds: snapshot.time.nanosecondsSinceEpoch / 1_000_000_000).wire.rfc3339
-      return "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(time) "
+      "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText) "
         + "(snapshot \(snapshot.id.prefix(8)))"
     }
   }
@@ -21,6 +20,8 @@ package struct RestorePlan: Sendable {
   /// Data without a usable backup that stays on an unreachable node, while the rest of its service leaves.
   private(set) var stranded: [VolumeID] = []
   private(set) var warnings: [Finding] = []
+  /// The names of the data that stays as it is, because its backup is a dump.
+  private(set) var dumped: [String] = []
 
   /// - Throws: when nothing can be restored, or not all of it on suitable nodes.
   package init(_ request: RestoreRequest, from listing: RestoreSources.Listing, in view: StoreView) throws {
@@ -93,6 +94,7 @@ package struct RestorePlan: Sendable {
     }
     for record in records where !outermost.contains(where: record.isInside) {
       guard var text = Self.obstacle(to: record, chosen[record.id]) else { continue }
+      if chosen[record.id]?.kind == .dump { dumped.append(record.backupName) }
       if chosen[record.id] == nil, !request.destination.isEmpty, view.backupDestinations.count > 1 {
         text =
           "\(record.placeText) has no backup in \(request.destination), or none that old; "
@@ -107,7 +109,7 @@ package struct RestorePlan: Sendable {
       items += group.compactMap { record in chosen[record.id].map { Item(record: record, snapshot: $0, node: node) } }
     }
     items.sort { $0.record.backupName < $1.record.backupName }
-    warnings += items.flatMap { doubts(about: $0, ties, in: view) }
+    warnings += items.flatMap { doubts(about: $0, choice, ties, in: view) }
   }
 
   package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
@@ -146,9 +148,9 @@ package struct RestorePlan: Sendable {
     return "the cluster has no directory for \(record.backupName); \(asNew)"
   }
 
-  private func doubts(about item: Item, _ ties: DataTies, in view: StoreView) -> [Finding] {
+  private func doubts(about item: Item, _ choice: SnapshotChoice, _ ties: DataTies, in view: StoreView) -> [Finding] {
     let record = item.record
-    var texts: [String] = []
+    var texts = choice.alternatives(to: item.snapshot, of: record)
     if !view.hasMade(item.snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
     if item.snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
     let tied = Set(ties.written(with: [record]).map(\.id))

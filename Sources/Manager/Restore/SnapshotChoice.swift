@@ -1,5 +1,7 @@
 import ClusterModel
 import ClusterStore
+import SwiftProtobuf
+import WarrenAPI
 
 /// Matches snapshots with records, and chooses those to restore. Pure.
 ///
@@ -8,15 +10,21 @@ struct SnapshotChoice {
   private let view: StoreView
   /// The cluster's own first, then the newest first.
   private let snapshots: [BackupSnapshot]
+  /// Those that `--at` misses by less than an hour, as when it names the beginning of a backup.
+  private let nearMisses: [BackupSnapshot]
   /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
   private let lostDataLimit: Timestamp?
 
   init(_ all: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
     self.view = view
     lostDataLimit = request.at == nil ? view.firstRestoreOfLostData?.restore?.at : nil
+    nearMisses = all.filter { !$0.isUsable(at: request.at) && $0.isUsable(at: request.at.map { $0 + .seconds(3600) }) }
+    let confirmed = Set(all.filter { request.choices[$0.id] != nil }.map(\.name))
     let usable = all.filter { snapshot in
       if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
       if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
+      // A dump is never confirmed, but the result has to name it.
+      if request.scope == .stack, snapshot.kind == .dump, !confirmed.contains(snapshot.name) { return true }
       return request.choices.isEmpty || request.choices[snapshot.id] != nil
     }
     let sorted = usable.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
@@ -67,6 +75,20 @@ struct SnapshotChoice {
     return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
   }
 
+  /// For people: other snapshots that may have been meant.
+  func alternatives(to chosen: BackupSnapshot, of record: ClusterVolume) -> [String] {
+    var texts: [String] = []
+    if let next = nearMisses.filter({ $0.isOf(record) }).min(by: { $0.time < $1.time }) {
+      texts.append("\(record.name) also has a snapshot of \(next.timeText), shortly after the time of --at")
+    }
+    if chosen.volumeID == record.id, let earlier = series(of: record).first(where: { $0.volumeID != record.id }),
+      (Duration.zero ..< .seconds(7 * 86_400)).contains(chosen.time - earlier.time)
+    {
+      texts.append("\(record.name) was made anew; the data from before that needs --at \(earlier.timeText)")
+    }
+    return texts
+  }
+
   private func series(of record: ClusterVolume) -> [BackupSnapshot] {
     let own = snapshots.filter { $0.isOf(record) }
     guard record.hold == .lost else { return own }
@@ -89,6 +111,9 @@ struct SnapshotChoice {
 }
 
 extension BackupSnapshot {
+  /// As the value of `--at`, it selects this snapshot.
+  var timeText: String { Timestamp(seconds: time.wire.seconds).wire.rfc3339 }
+
   fileprivate func isOf(_ record: ClusterVolume) -> Bool {
     if volumeID == record.id || name == record.backupName { return true }
     // A slot's anonymous volume gets another name each time that it is made.

@@ -69,6 +69,11 @@ extension StoreTransaction {
       operation.switchedPaths += operation.stagedPaths
       operation.stagedPaths = []
       operation.findings += plan.findings.filter(\.isChange)
+      guard operation.restore?.scope == .stack, !plan.dumped.isEmpty else { return }
+      let message =
+        "not all data is back; the backup of \(plan.dumped.joined(separator: ", ")) is a dump; "
+        + "get it with 'warren backup restore NAME --as NEW', and load it with the database's own tool"
+      operation.failure = .init(WarrenError(.failedPrecondition, message))
     }
   }
 

@@ -151,6 +151,30 @@ extension VolumeFixture {
     }
   }
 
+  @Test func aPlanNamesOtherSnapshotsThatMayBeMeant() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.backUp(["data"], at: 1) { $0.volume?.id = "deleted" }
+      for second: Int64 in [2, 5] { try await fixture.backUp(["data"], at: second) }
+      var request = RestoreRequest(.volume, name: "data")
+      request.at = Timestamp(seconds: 4)
+      let text = try await fixture.plan(request).warnings.map(\.text).joined()
+      #expect(text.contains("00:00:05Z, shortly after") && text.contains("needs --at 1970-01-01T00:00:01Z"))
+    }
+  }
+
+  @Test func aStackWithADumpIsNotReportedAsRestored() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addVolume("logs", "lines")
+      try await fixture.backUp(["data", "logs"], at: 1) {
+        $0.stack = "shop"
+        if $0.name == "data" { $0.kind = .dump }
+      }
+      let id = try await fixture.restore(RestoreRequest(.stack, name: "shop"))
+      #expect(try await fixture.leading { try await fixture.finished(id) }.state == .failed)
+      #expect(try fixture.place() == "n1: rows" && fixture.place(of: "logs") == "n1: logs@1")
+    }
+  }
+
   @Test func aDumpOnlyBecomesANewVolume() async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.backUp(["data"], at: 1)
