@@ -59,6 +59,8 @@ package enum ExitCodes {
     var message = root.message(for: error)
     if message.hasSuffix(".") { message.removeLast() }
     let help = lines.last { $0.hasPrefix("  See '") }.map { $0.trimmingPrefix("  See ").description } ?? "'\(root._commandName) --help' for more"
+    // The URL of an alert is a credential.
+    if help.hasPrefix("'warren alert") { message.replace(/:\/\/[^\s']+/, with: "://***") }
     // What was typed may be one half of a token that was copied with a blank in it.
     return ("error: \(flat(message, hiding: 16)); see \(help)", usage)
   }

@@ -67,6 +67,7 @@ actor AlertLoop {
     for receiver in view.alertReceivers {
       outboxes[receiver.id, default: AlertOutbox(receiver)].advance(history, unheard: unheard, in: view, now: now)
     }
+    for id in sender.tested.withLockedValue({ exchange(&$0, with: []) }) { outboxes[id]?.delivered([]) }
   }
 
   private func serve(_ id: AlertReceiver.ID) async {

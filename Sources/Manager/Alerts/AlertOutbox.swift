@@ -30,11 +30,12 @@ struct AlertOutbox {
       let absence = (absences.removeValue(forKey: condition.id) ?? .zero) + history.step
       if present.contains(condition.id) { continue }
       if !unheard.isDisjoint(with: condition.nodes) || Conditions.isMasked(condition, in: view) { continue }
-      if absence < max(recoveryHold, notice.flapHold) {
+      if absence < max(recoveryHold, notice.isDelivered ? notice.flapHold : .zero) {
         absences[condition.id] = absence
       } else {
         receiver.notices[index].endedAt = now + absence * -1
         receiver.notices[index].isDelivered = false
+        receiver.notices[index].condition.summary += view.withdrawalNote(for: condition.subject)
       }
     }
     for condition in history.current where wants(condition) && unheard.isDisjoint(with: condition.nodes) {
@@ -48,7 +49,8 @@ struct AlertOutbox {
     // Before `lastAt` the clock was set back.
     if let failure = receiver.failure, now >= failure.lastAt, now < failure.retryAt { return nil }
     if receiver.format == .heartbeat { return untilHeartbeat <= .zero ? [] : nil }
-    let waiting = receiver.notices.filter { !$0.isDelivered }
+    // One that is absent by now is sent when it returns, or as its recovery.
+    let waiting = receiver.notices.filter { !$0.isDelivered && absences[$0.condition.id] == nil }
     return waiting.isEmpty ? nil : waiting
   }
 
@@ -87,7 +89,9 @@ struct AlertOutbox {
     let last = receiver.notices[index]
     if let endedAt = last.endedAt {
       let gap = now - endedAt
-      if gap < Self.flapWindow { notice.flapHold = min(max(.seconds(300), gap * 4), Self.flapWindow) }
+      if last.isDelivered, gap < Self.flapWindow {
+        notice.flapHold = min(max(.seconds(300), gap * 4), Self.flapWindow)
+      }
     } else {
       guard isCritical, last.condition.severity == .warning else { return }
       notice.flapHold = last.flapHold
@@ -106,6 +110,16 @@ struct AlertOutbox {
       return isFull || now - endedAt >= Self.flapWindow
     }
     if receiver.notices.count < Self.mostNotices { receiver.notices.append(notice) }
+  }
+}
+
+extension StoreView {
+  /// Keeps a recovery from saying that something works which is only gone.
+  fileprivate func withdrawalNote(for subject: ConditionSubject) -> String {
+    if subject.isNode { return node(NodeID(subject.name)) == nil ? "; the node was removed" : "" }
+    guard subject == .service(subject.name) else { return "" }
+    guard let service = service(named: subject.name), !service.deleting else { return "; the service was deleted" }
+    return service.isMeantToRun ? "" : "; the service was stopped"
   }
 }
 

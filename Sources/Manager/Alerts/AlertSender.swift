@@ -1,6 +1,7 @@
 package import ClusterModel
 import ClusterSecurity
 package import ClusterStore
+import NIOConcurrencyHelpers
 
 /// Opens a receiver's URL and makes one request, within a deadline.
 package struct AlertSender: Sendable {
@@ -9,6 +10,8 @@ package struct AlertSender: Sendable {
   let sealer: SecretSealer
   let transport: any AlertTransport
   var clock: any Clock<Duration> = .continuous
+  /// The receivers that passed a test since `AlertLoop` last looked. That ends their back-off.
+  let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
 
   /// - Returns: the notices that fitted in the request.
   func send(
@@ -40,5 +43,6 @@ package struct AlertSender: Sendable {
         "alert \(receiver.name) was not delivered to \(receiver.redactedURL); \(error.reason); "
           + "check the URL, its --format, and that the managers can reach it")
     }
+    tested.withLockedValue { _ = $0.insert(receiver.id) }
   }
 }

@@ -29,7 +29,7 @@ extension StoreTransaction {
   }
 
   /// Replaces the target's silence. Expired ones are dropped only here, so that a cluster at rest writes nothing.
-  /// - Parameter duration: zero ends it.
+  /// - Parameter duration: zero ends it, or all of them if there is no target.
   package mutating func silence(_ target: String, for duration: Duration, now: Timestamp) throws -> AlertSilence {
     guard duration >= .zero, duration <= .seconds(30 * 86_400) else {
       throw WarrenError.invalid("nothing was silenced", "the duration is out of range", "use 0s to 30d")
@@ -38,7 +38,13 @@ extension StoreTransaction {
     try raiseFeatureLevel(to: .safeguards)
     guard var cluster = view.cluster else { throw NodeAdmission.noAuthority }
     cluster.silences = view.silences(at: now).filter { $0.subject != silence.subject }
-    if duration > .zero { cluster.silences.append(silence) }
+    if duration > .zero {
+      cluster.silences.append(silence)
+    } else if silence.subject == .cluster {
+      cluster.silences = []
+    } else if cluster.silences == view.silences(at: now) {
+      throw WarrenError(.notFound, "\(silence.subject) has no silence to end; 'warren status' lists the silences")
+    }
     guard cluster.silences.count <= Self.mostSilences else {
       throw WarrenError(
         .resourceExhausted, "nothing was silenced; the limit is \(Self.mostSilences) silences; silence a whole stack")

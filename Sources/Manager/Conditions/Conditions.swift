@@ -7,7 +7,7 @@ enum Conditions {
   private static var rules: [(ConditionInputs) -> [Condition]] {
     [
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
-      BackupConditions.find, failingReceivers,
+      BackupConditions.find, failingReceivers, lostData,
     ]
   }
 
@@ -39,6 +39,18 @@ enum Conditions {
     return condition.services.compactMap(view.service(named:)).contains {
       !ServiceSlots($0, in: view).downNodes.isDisjoint(with: down)
     }
+  }
+
+  /// Also of a stack that is down, which has no task to wait for it.
+  private static func lostData(_ inputs: ConditionInputs) -> [Condition] {
+    let lost = inputs.view.volumes.filter { $0.hold == .lost }
+    guard let since = lost.map(\.meta.updatedAt).min() else { return [] }
+    var condition = Condition(
+      "data-not-restored", .critical, .cluster, since: since,
+      summary: "data of lost machines is not restored yet: \(lost.map(\.backupName).abridgedList)",
+      nextStep: "if 'warren operation list' shows no restore under way: warren backup restore --lost")
+    condition.stacks = lost.flatMap(\.lastUsers).map(\.stack).filter { !$0.isEmpty }
+    return [condition]
   }
 
   private static func failingReceivers(_ inputs: ConditionInputs) -> [Condition] {

@@ -10,22 +10,45 @@ struct ServiceConditions {
   private let service: ClusterService
   private let view: StoreView
   private let now: Timestamp
-  /// Those that should run, on nodes that are not down.
-  private let tasks: [ClusterTask]
+  /// Those that should run, on nodes that are not down, without `candidates`.
+  private var tasks: [ClusterTask] = []
+  /// The new tasks of a rollout whose slots an old task still serves. Their faults are the rollout's.
+  private var candidates: [ClusterTask] = []
 
   private var name: String { service.spec.name }
   private var logs: String { "warren service logs \(name)" }
   private var listTasks: String { "warren service ps \(name)" }
 
-  static func find(_ inputs: ConditionInputs) -> [Condition] {
-    let view = inputs.view
-    return view.services.filter(\.isMeantToRun).flatMap { service in
-      let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running && !view.isOnDownNode($0) }
-      let rules = Self(
-        service: service, view: view, now: inputs.now, tasks: tasks.sorted { ($0.slot, $0.id) < ($1.slot, $1.id) })
-      let health = service.spec.schedule != nil ? rules.job() : rules.crashLoop() ?? rules.gap() ?? rules.memoryKill()
-      return [health, rules.rollout(), rules.dataLeftBehind()].compactMap(\.self)
+  private init(_ service: ClusterService, _ inputs: ConditionInputs) {
+    self.service = service
+    view = inputs.view
+    now = inputs.now
+    let all = view.tasks(ofService: service.id).filter { $0.desiredState == .running && !inputs.view.isOnDownNode($0) }
+    let served = Set(all.filter { $0.revision != service.revision && $0.status.isServing }.map(\.displayName))
+    for task in all.sorted(by: { ($0.slot, $0.id) < ($1.slot, $1.id) }) {
+      let isCandidate = task.revision == service.revision && served.contains(task.displayName)
+      if isCandidate { candidates.append(task) } else { tasks.append(task) }
     }
+  }
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    inputs.view.services.filter(\.isMeantToRun).flatMap { service in
+      let rules = Self(service, inputs)
+      return [rules.health(), rules.rollout() ?? rules.stalledRollout(), rules.dataLeftBehind()].compactMap(\.self)
+    }
+  }
+
+  private func health() -> Condition? {
+    if service.waitsToStart { return blocked() }
+    return service.spec.schedule != nil ? job() : crashLoop() ?? gap() ?? memoryKill()
+  }
+
+  /// A dependency that fails has its own condition. One that is stopped has none.
+  private func blocked() -> Condition? {
+    let stopped = view.blockers(of: service).filter { view.service(named: $0)?.isMeantToRun != true }
+    guard let first = stopped.first else { return nil }
+    let text = "has not started: it waits for \(first), which is stopped"
+    return condition("replicas-missing", .critical, text, [], next: "warren service start \(first)")
   }
 
   private func crashLoop() -> Condition? {
@@ -35,6 +58,10 @@ struct ServiceConditions {
     let which = looping.map(\.displayName).abridgedList
     if task.couldNotStart {
       return condition("cannot-start", .critical, "cannot start \(which)", looping, since: since, next: listTasks)
+    }
+    if task.wasStoppedByItsCheck {
+      let text = "keeps failing its health check: \(which)"
+      return condition("unhealthy", .critical, text, looping, since: since, next: listTasks)
     }
     if task.ranOutOfMemory {
       let text = "keeps running out of memory: \(which)"
@@ -73,16 +100,15 @@ struct ServiceConditions {
     if task.awaitsVerification || !view.awaitedData(of: task).isEmpty {
       return condition("waiting-for-data", severity, "waits for its data; \(count)", missing, next: listTasks)
     }
-    let hasCrashed = task.crashes != nil && !task.couldNotStart
+    let hasCrashed = task.crashes != nil && !task.couldNotStart && !task.wasStoppedByItsCheck
     let state = task.status.state == .running ? "not ready" : "\(task.status.state)"
-    let text = "has \(count): \(task.displayName) is \(state)\(hasCrashed ? task.exitNote : "")"
+    let text = "has \(count): \(task.displayName) is \(state)\(task.exitNote)"
     return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
   }
 
   /// A global service has no pending task to show that its constraints match no node.
   private func withoutNodes() -> Condition? {
-    guard service.spec.mode == .global, view.nodes.allSatisfy({ $0.state == .ready && $0.availability == .active })
-    else { return nil }
+    guard service.spec.mode == .global, view.eligibleNodes(for: service).isEmpty else { return nil }
     return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
   }
 
@@ -97,11 +123,33 @@ struct ServiceConditions {
         "job-failed", .warning, "failed its last run: \(run.displayName)\(run.exitNote)", [run],
         since: failed.last?.meta.updatedAt, next: run.hasRun ? logs : listTasks)
     }
-    guard let run = runs.first, run.status.state == .pending, !run.status.message.isEmpty,
-      view.nodes.contains(where: { $0.roles.contains(.worker) && $0.state == .ready && $0.availability == .active }),
-      !view.awaitedData(of: run).contains(where: { $0.transfer != nil })
-    else { return nil }
+    guard let run = runs.first, !run.status.state.isTerminal, view.unavailableNodes(for: run).isEmpty else {
+      return nil
+    }
+    if run.isPlaced { return overrun(run) }
+    if run.status.message.isEmpty || view.awaitedData(of: run).contains(where: { $0.transfer != nil }) { return nil }
     return condition("job-waiting", .warning, "has a due run that fits no node", [run], next: listTasks)
+  }
+
+  /// Runs never overlap, so one that hangs stops all later ones.
+  private func overrun(_ run: ClusterTask) -> Condition? {
+    guard let schedule = service.spec.schedule, let due = service.scheduleState.nextRunAt, due < now else { return nil }
+    let latest = due + .seconds(3600)
+    let limit = min((try? Timetable(schedule))?.next(after: due) ?? latest, latest)
+    guard limit < now else { return nil }
+    return condition(
+      "job-waiting", .warning, "misses its schedule: \(run.displayName) has not ended", [run], since: limit,
+      next: "warren task stop \(run.id), and give the job a --job-timeout")
+  }
+
+  private func stalledRollout() -> Condition? {
+    let stuck = candidates.filter {
+      $0.status.state == .pending && !$0.status.message.isEmpty || $0.status.state == .failed
+        || $0.status.health?.state == .unhealthy || $0.isInCrashLoop(at: now)
+    }
+    guard let task = stuck.first else { return nil }
+    let text = "has a stalled rollout: the new \(task.displayName) \(task.isPlaced ? "fails" : "fits no node")"
+    return condition("rollout-stalled", .warning, text, stuck, next: listTasks, incident: "rollout-failed")
   }
 
   private func rollout() -> Condition? {
@@ -114,6 +162,7 @@ struct ServiceConditions {
       since: isPaused ? service.meta.updatedAt : rollout.startedAt, next: "warren service history \(name)",
       incident: nil)
     found.detail = rollout.message
+    if !isPaused { found.nextStep += "; to dismiss this: warren service update \(name) --force" }
     return found
   }
 
@@ -149,23 +198,5 @@ struct ServiceConditions {
     condition.nodes = Set(affected.compactMap(\.nodeID)).sorted()
     condition.services = [name]
     return condition
-  }
-}
-
-extension ClusterTask {
-  /// The loop is over once the container has run for twice as long as it did between its last crashes.
-  fileprivate func isInCrashLoop(at now: Timestamp) -> Bool {
-    guard let crashes, crashes.count >= 3, !status.state.isTerminal, status.lastExit?.isOwnFault == true else {
-      return false
-    }
-    if status.state == .running { return now - ranFrom < max(.seconds(10), crashes.lastRun * 2) }
-    return status.state != .stopping || now - crashes.lastAt < CrashStreak.window
-  }
-
-  fileprivate var ranOutOfMemory: Bool { !couldNotStart && status.lastExit?.reason.hasSuffix("out of memory") == true }
-
-  fileprivate var exitNote: String {
-    guard let exit = status.lastExit, exit.code >= 0 else { return "" }
-    return ranOutOfMemory ? " (out of memory)" : " (exit status \(exit.code))"
   }
 }

@@ -18,13 +18,19 @@ struct ServiceSlots {
     }
     for history in Dictionary(grouping: oldestFirst, by: \.displayName).values { add(history, in: view) }
     missing.sort { ($0.slot, $0.id) < ($1.slot, $1.id) }
+    for run in view.runs(ofService: service.id) where !run.isOneOff && !run.status.state.isTerminal {
+      downNodes.formUnion(view.unavailableNodes(for: run).filter { $0.state == .down }.map(\.id))
+    }
   }
 
   private mutating func add(_ history: [ClusterTask], in view: StoreView) {
     let wanted = history.filter { $0.desiredState == .running }
     guard let task = wanted.last else { return }
     desired += 1
-    if wanted.contains(where: { $0.status.state == .complete || $0.status.isUp && !view.isOnDownNode($0) }) {
+    let isFilled = wanted.contains {
+      $0.status.state == .complete || ($0.status.isUp || $0.isBetweenCleanRuns) && !view.isOnDownNode($0)
+    }
+    if isFilled {
       ready += 1
       return
     }
@@ -33,10 +39,12 @@ struct ServiceSlots {
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
     let former = hasFailed || task.provenAt != nil ? nil : history.last { $0.id != task.id && $0.isPlaced }
     let left = former?.nodeID.flatMap(view.node)
+    // A node that died before its drain had stopped the task is an outage.
+    let isDrained = left?.availability == .drain && (left?.state == .ready || former?.status.state == .shutdown)
     let needed = ([task.nodeID] + data.map(\.nodeID)).compactMap { $0.flatMap(view.node) }
     if let node = needed.first(where: { $0.state == .down }) {
       downNodes.insert(node.id)
-    } else if left?.availability == .drain || data.contains(where: { $0.transfer != nil }) {
+    } else if isDrained || data.contains(where: { $0.transfer != nil }) {
       return
     } else if let left, left.state == .down {
       downNodes.insert(left.id)
@@ -47,12 +55,25 @@ struct ServiceSlots {
 }
 
 extension ClusterService {
-  /// While it waits for its first start, any fault is that of the services that it waits for.
-  var isMeantToRun: Bool { !deleting && !control.isStopped && !waitsToStart && spec.mode.replicas != 0 }
+  var isMeantToRun: Bool { !deleting && !control.isStopped && spec.mode.replicas != 0 }
 }
 
 extension StoreView {
   func isOnDownNode(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(node)?.state == .down }
+
+  /// The workers that meet its constraints, whatever their state.
+  func eligibleNodes(for service: ClusterService) -> [ClusterNode] {
+    let constraints = service.spec.task.placement.constraints.compactMap { try? Constraint(parsing: $0) }
+    return nodes.filter { node in node.roles.contains(.worker) && constraints.allSatisfy { $0.matches(node) } }
+  }
+
+  /// The nodes whose outage or drain holds up a job's run.
+  func unavailableNodes(for run: ClusterTask) -> [ClusterNode] {
+    let needed = ([run.nodeID] + awaitedData(of: run).map(\.nodeID)).compactMap { $0.flatMap(node) }
+    guard needed.isEmpty, let service = service(run.serviceID) else { return needed.filter { $0.state == .down } }
+    let eligible = eligibleNodes(for: service)
+    return eligible.allSatisfy { $0.state == .down || $0.availability == .drain } ? eligible : []
+  }
 
   /// The volumes and paths that keep a pending task from being placed.
   func awaitedData(of task: ClusterTask) -> [ClusterVolume] {

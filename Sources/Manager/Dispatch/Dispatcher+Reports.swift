@@ -71,7 +71,9 @@ struct StatusReport {
       for volume in volumes { try transaction.put(volume) }
       switch task.after(report: report.update.status, at: now) {
       case .same: continue
-      case .changed(let next):
+      case .changed(var next):
+        // A restart by hand does not show that a crash loop is over.
+        if next.status.lastExit?.isOwnFault == false, task.isInCrashLoop(at: now) { next.crashes = task.crashes }
         guard budget.take(next) else { return position }
         try transaction.put(next)
       case .removed:

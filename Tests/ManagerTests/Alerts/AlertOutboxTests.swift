@@ -98,12 +98,29 @@ import Testing
 
   @Test mutating func retriesBackOffAndAnIncidentMeanwhileIsStillTold() throws {
     site.refusal = DeliveryError("down")
-    try fail(for: 100, then: 1100)
+    try fail(for: 1200, then: 100)
     #expect(pauses == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
     site.changeLeader()
     site.refusal = nil
     try site.pass(300)
     #expect(site.messages == ["-unhealthy"] && site.outbox.receiver.failure == nil)
+  }
+
+  @Test mutating func aBacklogSaysThatAServiceWasStoppedMeanwhile() throws {
+    site.refusal = DeliveryError("down")
+    try site.setHealthy(false)
+    try site.pass(70)
+    try site.change("web") { $0.request(.stop) }
+    site.refusal = nil
+    try site.pass(70)
+    #expect(site.messages == ["-unhealthy"])
+    #expect(site.received.first?.condition.summary.hasSuffix("the service was stopped") == true)
+  }
+
+  @Test mutating func allSilencesEndWithoutATarget() throws {
+    try site.silence("n1", seconds: 300)
+    try site.silence("", seconds: 0)
+    #expect(site.cluster.view.silences(at: site.cluster.now).isEmpty)
   }
 
   @Test mutating func retryAfterHoldsForTheNextLeader() throws {

@@ -22,7 +22,11 @@ struct AlertSite {
     try cluster.addNode("n1")
   }
 
-  var conditions: [Condition] { Conditions.find(ConditionInputs(view: cluster.view, now: cluster.now, raft: raft)) }
+  /// Simulated nodes have no WireGuard key, so all are outside the network.
+  var conditions: [Condition] {
+    let inputs = ConditionInputs(view: cluster.view, now: cluster.now, raft: raft)
+    return Conditions.find(inputs).filter { $0.kind != "outside-network" }
+  }
   var kinds: [String] { conditions.map(\.kind) }
   /// `+kind` when it began, `-kind` when it ended.
   var messages: [String] { received.map { ($0.endedAt == nil ? "+" : "-") + $0.condition.kind } }

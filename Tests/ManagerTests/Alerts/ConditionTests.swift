@@ -32,7 +32,7 @@ import Testing
     try site.crash(times: 6, after: 30, code: 0, reason: "exited")
     #expect(site.kinds.isEmpty && site.messages.isEmpty)
     try site.crash(times: 3, after: 30, code: 0, reason: "unhealthy")
-    #expect(site.kinds == ["crash-loop"])
+    #expect(site.kinds == ["unhealthy"])
   }
 
   @Test mutating func aSingleKillForMemoryIsReported() throws {
@@ -56,7 +56,7 @@ import Testing
     }
     let start = site.cluster.now
     try site.pass(10)
-    try site.cluster.addNode("n2")
+    try site.cluster.addNode("n2", availability: .drain)
     try site.cluster.work()
     #expect(site.kinds == ["replicas-missing"])
     if mode != .global { #expect(site.conditions.first?.since == start) }
@@ -84,10 +84,74 @@ import Testing
 
   @Test mutating func aDrainIsNoFault() throws {
     try site.change(node: "n1") { $0.availability = .drain }
+    let old = try #require(site.cluster.view.tasks(onNode: "n1").first)
+    try site.cluster.report(old, TaskStatus(state: .shutdown), from: "n1")
+    try site.cluster.work()
     #expect(site.cluster.view.tasks.contains { $0.status.state == .pending })
     #expect(site.kinds.isEmpty)
     try site.lose("n1")
     #expect(site.kinds.isEmpty)
+  }
+
+  @Test mutating func aNodeThatDiesBeforeItsDrainEndsIsDown() throws {
+    let deadline = site.cluster.now + .seconds(600)
+    try site.change(node: "n1") {
+      $0.availability = .drain
+      $0.drainDeadline = deadline
+    }
+    try site.lose("n1")
+    #expect(site.kinds == ["node-down"])
+  }
+
+  @Test mutating func aRestartDoesNotEndACrashLoop() throws {
+    try site.crash(times: 3, after: 30)
+    try site.crash(times: 1, reason: "stopped on request")
+    try site.pass(50)
+    #expect(site.kinds == ["crash-loop"])
+    try site.pass(20)
+    try site.crash(times: 1, reason: "stopped on request")
+    #expect(site.kinds.isEmpty)
+  }
+
+  @Test(arguments: [true, false]) mutating func aBadUpdateIsAWarningWhileTheOldTaskServes(fits: Bool) throws {
+    let now = site.cluster.now
+    var template = TaskSpec(container: ContainerSpec(image: "web"))
+    template.placement.constraints = [fits ? "node.id==n1" : "node.id==typo"]
+    try site.change("web") {
+      $0.spec.update.order = .startFirst
+      $0.spec.update.failureAction = .pause
+      $0.update(to: template, at: now)
+    }
+    try site.crash(times: 3)
+    #expect(site.kinds == [fits ? "rollout-failed" : "rollout-stalled"])
+  }
+
+  @Test mutating func aJobThatHangsOrLosesItsNode() throws {
+    try site.deploy("job") { $0.schedule = JobSchedule("* * * * *") }
+    try site.pass(60)
+    try site.run("job")
+    #expect(site.kinds.isEmpty)
+    try site.pass(130)
+    #expect(site.kinds == ["job-waiting"])
+    try site.lose("n1")
+    #expect(site.conditions.map(\.services) == [["job", "web"]])
+  }
+
+  @Test mutating func aServiceThatWaitsForAStoppedOne() throws {
+    try site.deploy("api") {
+      $0.startsAfter = ["web"]
+      $0.startsAfterCompletion = ["web"]
+    }
+    #expect(site.kinds.isEmpty)
+    try site.change("web") { $0.request(.stop) }
+    #expect(site.conditions.map(\.id) == ["service/api/health"])
+  }
+
+  @Test mutating func lostDataWithoutAService() throws {
+    var volume = ClusterVolume(id: "v", name: "rows")
+    volume.hold = .lost
+    try site.cluster.update { try $0.put(volume) }
+    #expect(site.kinds == ["data-not-restored"])
   }
 
   @Test mutating func aStoppedOrCompletedServiceIsNoFault() throws {

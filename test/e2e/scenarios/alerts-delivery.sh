@@ -24,6 +24,8 @@ check "a delay of days" fails 2 'out of range' add a --after 2d
 check "a heartbeat with a format" fails 2 'leave out' add a --heartbeat --format ntfy
 check "an unknown alert" fails 3 'no alert a' w h1 alert test a
 check "a silence of nothing" fails 3 'no node, stack or service' w h1 alert silence nothing --for 1h
+check "the end of no silence" fails 3 'no silence' w h1 alert silence m1 --for 0s
+check "a name with a space" fails 2 'argument' w h1 alert add my alert http://h2/HOOKSECRET
 check "nothing was stored" equal "$(w h1 alert list -q)" ""
 
 echo "  -- alert test"
@@ -61,6 +63,12 @@ w h1 alert list -o json >"$log/list"
 check "the list has no URL" lacks -e HOOKSECRET -e sealedUrl "$log/list" "$log/h1.log"
 check "nor has the disk" fails 1 '' on h1 grep -r -D skip HOOKSECRET /var/lib/warren
 w h1 alert delete gone >/dev/null
+w h1 alert add late http://h2:8001/late/ --after 0s >/dev/null
+has_failed() { w h1 alert list -o json | holds 'any(.failure.count >= 5)'; }
+check "a receiver is down until its back-off is 32 s" eventually 90 has_failed
+start_receiver h2 8001
+check "a test succeeds once it is back" w h1 alert test late
+check "and releases its messages" eventually 15 received late 'any(.text | contains("service m1"))'
 
 echo "  -- a new authority, and a restore"
 check "the authority is replaced" w h1 cluster rotate-ca
