@@ -81,7 +81,7 @@ import Worker
         for _ in 0..<5 { sink.yield([UInt8](repeating: 1, count: 3 << 20)) }
         sink.finish()
       }
-      #expect(try await remote.loadImages(pieces).map(\.digest) == ["sha256:1"])
+      #expect(try await remote.loadImages(pieces).map(\.reference) == [FakeNode.image.name])
       #expect(node.state.withLockedValue { $0.loadedBytes } == 15 << 20)
       #expect(node.state.withLockedValue { $0.largestChunk } <= 1 << 20)
       let broken = AsyncThrowingStream<[UInt8], any Error> { $0.finish(throwing: WarrenError(.invalidArgument, "the chunk is too large")) }
