@@ -22,6 +22,7 @@ package struct RepositoryTrial: Sendable {
       if access.knownHosts.isEmpty { access.knownHosts = old.knownHosts }
     }
     try access.validate()
+    if destination.sealedCredentials.isEmpty { try Self.requireOutsideData(destination, in: context.store.view) }
     do {
       let password = try await Restic.prepare(access, creating: destination.sealedCredentials.isEmpty)
       credentials = BackupCredentials(owner: access, nodePassword: password)
@@ -34,6 +35,16 @@ package struct RepositoryTrial: Sendable {
       notes.append(
         "\(access.repository) is on the same file system as the data of \(context.node); is its disk mounted?")
     }
+  }
+
+  /// Each backup would store the earlier ones again. Nodes check this too, for links and for later paths.
+  private static func requireOutsideData(_ destination: BackupDestination, in view: StoreView) throws {
+    guard destination.repository.hasPrefix("/") else { return }
+    let copied = BackupCoverage(view).covered(by: destination).filter { $0.item.policy.method != .command }
+    let paths = copied.compactMap(\.item.volume.hostPath)
+    guard let path = paths.first(where: destination.repository.normalisedPath.isWithin) else { return }
+    throw WarrenError(
+      .invalidArgument, "\(destination.repository) is inside \(path), which it would back up; choose another directory")
   }
 
   private mutating func tryNodes(_ context: BackupContext) async throws {

@@ -28,9 +28,26 @@ struct BackupJob: Sendable {
     report("opening the repository", of: plan.items)
     // Nothing is frozen for a backup that cannot be stored.
     do { try await restic.probe() } catch { return await fail(plan.items, error) }
-    for group in plan.groups {
+    for planned in plan.groups {
+      let group = await withoutRepository(planned)
       do { try await save(group) } catch { await fail(group, error) }
     }
+  }
+
+  /// Fails the paths that contain the repository, since each backup would store the earlier ones again.
+  private func withoutRepository(_ group: [Item]) async -> [Item] {
+    guard restic.repository.hasPrefix("/") else { return group }
+    let repository = URL(filePath: restic.repository).resolvingSymlinksInPath().path
+    var rest = group
+    for item in group where item.volume.hostPath != nil && item.policy.method != .command {
+      guard let path = try? await copies.withLiveData(of: item.data, { $0 }), repository.isWithin(path) else {
+        continue
+      }
+      let advice = "move the repository, or opt out with 'warren volume update \(item.volume.backupName) --no-backup'"
+      await fail([item], WarrenError(.failedPrecondition, "\(path) contains the repository; \(advice)"))
+      rest.removeAll { $0.volume.id == item.volume.id }
+    }
+    return rest
   }
 
   /// Only copies come in groups of several.
