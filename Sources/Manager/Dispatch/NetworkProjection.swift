@@ -26,10 +26,14 @@ struct NetworkChange {
   }
 
   /// What a node with tasks in these networks has to be told.
-  static func filter(_ changes: [NetworkChange], for networks: Set<String>) -> Changes<NetworkRecord> {
+  /// - Parameter left: other networks of which it may still have records.
+  static func filter(
+    _ changes: [NetworkChange], for networks: Set<String>, left: Set<String> = []
+  ) -> Changes<NetworkRecord> {
+    let sent = networks.union(left)
     var records: [String: NetworkRecord?] = [:]
     for change in changes {
-      guard let known = change.versions.first(where: { $0.isVisible(in: networks) }) else { continue }
+      guard let known = change.versions.first(where: { $0.isVisible(in: sent) }) else { continue }
       records[known.id] = .some(change.latest.flatMap { $0.isVisible(in: networks) ? $0 : nil })
     }
     return Changes(updated: records.values.compactMap(\.self), removed: records.filter { $0.value == nil }.map(\.key))

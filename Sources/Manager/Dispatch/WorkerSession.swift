@@ -26,6 +26,9 @@ struct WorkerSession {
 
   /// The networks whose records the worker has been sent; nil for a version that knows none.
   var networks: Set<String>?
+  /// Networks that the node has left, each with the index of the view that showed it. That view may be ahead of the
+  /// events, and then lacks records whose removal the worker has yet to be sent.
+  var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
   /// Opens the credentials in backup plans.
   var sealer = SecretSealer.unavailable
@@ -56,7 +59,7 @@ struct WorkerSession {
     if changes != nil, hasCatalog != view.needsCatalog(node) { return sendAll(view, of: node) }
     toldUntil = max(toldUntil, index)
     var assignment = Assignment()
-    if let networks { assignment.network = NetworkChange.filter(shared, for: networks) }
+    if let networks { assignment.network = NetworkChange.filter(shared, for: networks, left: Set(leftNetworks.keys)) }
     if hasCatalog { assignment.catalog = catalog }
     if let changes {
       assignment.tasks = Changes(updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
@@ -68,6 +71,7 @@ struct WorkerSession {
       assignment.tasks.updated = readable(assignment.tasks.updated, by: node, in: view)
       join(view.networks(of: node), view, adding: &assignment.network)
     }
+    leftNetworks = leftNetworks.filter { $0.value > index }
     if assignment != Assignment() { send(assignment) }
   }
 
@@ -86,6 +90,7 @@ struct WorkerSession {
   private mutating func join(_ new: Set<String>, _ view: StoreView, adding changes: inout Changes<NetworkRecord>) {
     guard let old = networks, old != new else { return }
     networks = new
+    for name in old.subtracting(new) { leftNetworks[name] = view.index }
     let differing = view.networkRecords.filter { $0.isVisible(in: old) != $0.isVisible(in: new) }
     // A worker applies removals first.
     changes.updated = changes.updated.filter { $0.isVisible(in: new) } + differing.filter { $0.isVisible(in: new) }
