@@ -18,8 +18,9 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let compose = FeatureLevel(rawValue: 7)
   package static let commands = FeatureLevel(rawValue: 8)
   package static let safeguards = FeatureLevel(rawValue: 9)
+  package static let availability = FeatureLevel(rawValue: 10)
   /// The level of this version.
-  package static let current = safeguards
+  package static let current = availability
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -35,6 +36,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .compose: "hooks, fixed addresses and other Compose settings"
     case .commands: "jobs, rebalancing and commands for containers"
     case .safeguards: "image records, alerts and backups"
+    case .availability: "standbys, the ingress and certificates"
     default: "the features of level \(rawValue)"
     }
   }
