@@ -7,6 +7,7 @@ package struct Assignment: Sendable, Equatable {
   package var isComplete = false
   package var secrets = Changes<NodeSecret>()
   package var network = Changes<NetworkRecord>()
+  package var ingress = Changes<IngressRecord>()
   package var catalog = Changes<CatalogRecord>()
   package var backups = Changes<BackupPlan>()
   package var tasks = Changes<ClusterTask>()

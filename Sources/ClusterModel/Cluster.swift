@@ -29,6 +29,10 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var silences: [AlertSilence] = []
   /// The newest long-lived context of each name.
   package var contexts: [ContextRecord] = []
+  /// Nil while the ingress is off.
+  package var ingress: IngressSettings?
+  /// Grows whenever a service claims a host name, which makes a concurrent claim start over.
+  package var hostClaims: UInt64 = 0
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

@@ -66,6 +66,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var startsAfterStart: [String] = []
   /// Makes it a job, which has a task only while it runs.
   package var schedule: JobSchedule?
+  /// The names under which the ingress publishes it. A change restarts no task.
+  package var https: [HTTPSName] = []
   /// For the data that it writes, by mount target or `BackupPolicy.everyTarget`. A change restarts no task.
   package var backups: [String: BackupPolicy] = [:]
   package var unknown = UnknownFields()

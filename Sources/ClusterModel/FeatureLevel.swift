@@ -56,6 +56,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 extension TaskSpec {
   /// The level that a node needs to store or to run this.
   package var requiredFeatureLevel: FeatureLevel {
+    if isIngressProxy { return .availability }
     // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
     let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty
     if hasHooks || imageCheckTimings != nil || networks.contains(where: { $0.address != nil }) { return .compose }
@@ -75,6 +76,7 @@ extension TaskSpec {
 
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
+    if !https.isEmpty { return .availability }
     if !backups.isEmpty { return .safeguards }
     if schedule != nil { return .commands }
     return max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)

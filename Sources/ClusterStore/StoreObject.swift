@@ -111,7 +111,7 @@ extension ClusterService: StoreObject {
   static func key(of virtualIP: IPv4Address) -> String { "address/\(virtualIP)" }
   static func key(of meshPort: PublishedPort) -> String { "port/\(meshPort.hostPort)/\(meshPort.transport.rawValue)" }
   package var requiredFeatureLevel: FeatureLevel {
-    if !spec.backups.isEmpty { return .safeguards }
+    if spec.requiredFeatureLevel > .commands { return spec.requiredFeatureLevel }
     if control != ServiceControl() || !pulledDigest.isEmpty || rollout?.isRebalance == true { return .commands }
     return max(spec.requiredFeatureLevel, awaitedJobs.isEmpty ? .base : .operations)
   }

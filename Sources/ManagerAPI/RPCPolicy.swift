@@ -103,6 +103,10 @@ struct RPCPolicy: Sendable {
     "DeleteAlert": RPCPolicy(.admins),
     "SilenceAlerts": RPCPolicy(.admins),
 
+    "EnableIngress": RPCPolicy(.admins, .forwardedToLeader),
+    "DisableIngress": RPCPolicy(.admins),
+    "GetIngress": RPCPolicy(.admins, .forwardedToLeader),
+
     "CreateNetwork": RPCPolicy(.admins),
     "GetNetwork": RPCPolicy(.admins),
     "DeleteNetwork": RPCPolicy(.admins),

@@ -92,6 +92,7 @@ import Testing
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
       "CheckBackups",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
+      "EnableIngress", "GetIngress",
     ]
     let needPeers: Set = ["GetClusterInfo", "RemoveNode", "ChangeNodeRole", "GetStatus", "TestAlert"]
     let needActivity: Set = ["GetOperation", "ListOperations", "RenewExport"]

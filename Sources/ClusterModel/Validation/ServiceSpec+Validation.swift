@@ -16,6 +16,7 @@ extension ServiceSpec {
     try task.validate()
     try task.imageCheckTimings?.applied(to: HealthCheck(.tcp(port: 1))).validate("health check")
     try validateFixedAddresses()
+    try validateHTTPS()
     try validateSchedule()
     for policy in backups.values { try policy.validate() }
     try update.validate(of: "update")

@@ -7,6 +7,7 @@ package struct SealingPurpose: Hashable, Sendable {
   package static func authorityKey(of cluster: ClusterID) -> SealingPurpose { SealingPurpose(text: "warren authority key \(cluster)") }
   package static let nodeKey = SealingPurpose(text: "warren node key")
   package static let backupCredentials = SealingPurpose(text: "warren backup credentials")
+  package static let ingressRecord = SealingPurpose(text: "warren ingress record")
   package static let backupPlan = SealingPurpose(text: "warren backup plan")
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
   /// Not bound to one volume, because a global service's volumes copy their options.

@@ -34,6 +34,12 @@ extension Assignment {
       makeRoom(for: id.utf8.count)
       part.removedNetwork.append(id)
     }
+    for record in ingress.updated {
+      let message = record.wire
+      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
+      part.updatedIngress.append(message)
+    }
+    part.removedIngress = ingress.removed
     for record in catalog.updated {
       let message = record.wire
       makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
@@ -81,6 +87,8 @@ package struct AssignmentAssembly: Sendable {
     assignment.secrets.removed += part.removedSecrets.map { SecretValue.ID($0) }
     assignment.network.updated += part.updatedNetwork.compactMap(NetworkRecord.init(wire:))
     assignment.network.removed += part.removedNetwork
+    assignment.ingress.updated += part.updatedIngress.compactMap(IngressRecord.init(wire:))
+    assignment.ingress.removed += part.removedIngress
     assignment.catalog.updated += part.updatedCatalog.compactMap(CatalogRecord.init(wire:))
     assignment.catalog.removed += part.removedCatalog
     for plan in part.updatedBackups { assignment.backups.updated.append(try BackupPlan(wire: plan)) }

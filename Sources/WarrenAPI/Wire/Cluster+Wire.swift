@@ -26,6 +26,8 @@ extension Cluster {
     discardedVolumes = wire.discardedVolumes.mapValues(Timestamp.init(wire:))
     silences = wire.silences.map(AlertSilence.init(wire:))
     contexts = wire.contexts.map(ContextRecord.init(wire:))
+    if wire.hasIngress { ingress = IngressSettings(wire: wire.ingress) }
+    hostClaims = wire.hostClaims
     unknown = UnknownFields(of: wire)
   }
 
@@ -53,6 +55,8 @@ extension Cluster {
     message.discardedVolumes = discardedVolumes.mapValues(\.wire)
     message.silences = silences.map(\.wire)
     message.contexts = contexts.map(\.wire)
+    if let ingress { message.ingress = ingress.wire }
+    message.hostClaims = hostClaims
     message.restore(unknown)
     return message
   }

@@ -20,6 +20,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
+    for name in wire.https { https.append(try HTTPSName(wire: name)) }
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     unknown = UnknownFields(of: wire)
@@ -39,6 +40,7 @@ extension ServiceSpec {
     message.startsAfter = startsAfter
     message.startsAfterCompletion = startsAfterCompletion
     message.startsAfterStart = startsAfterStart
+    message.https = https.map(\.wire)
     if let schedule { message.schedule = schedule.wire }
     message.backups = backups.mapValues(\.wire)
     message.restore(unknown)

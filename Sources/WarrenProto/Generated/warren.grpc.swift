@@ -755,6 +755,45 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "EnableIngress" metadata.
+        package enum EnableIngress: Sendable {
+            /// Request type for "EnableIngress".
+            package typealias Input = Warren_V1_EnableIngressRequest
+            /// Response type for "EnableIngress".
+            package typealias Output = Warren_V1_EnableIngressResponse
+            /// Descriptor for "EnableIngress".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "EnableIngress",
+                type: .unary
+            )
+        }
+        /// Namespace for "DisableIngress" metadata.
+        package enum DisableIngress: Sendable {
+            /// Request type for "DisableIngress".
+            package typealias Input = Warren_V1_DisableIngressRequest
+            /// Response type for "DisableIngress".
+            package typealias Output = Warren_V1_DisableIngressResponse
+            /// Descriptor for "DisableIngress".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DisableIngress",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetIngress" metadata.
+        package enum GetIngress: Sendable {
+            /// Request type for "GetIngress".
+            package typealias Input = Warren_V1_GetIngressRequest
+            /// Response type for "GetIngress".
+            package typealias Output = Warren_V1_GetIngressResponse
+            /// Descriptor for "GetIngress".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetIngress",
+                type: .unary
+            )
+        }
         /// Namespace for "ListPeers" metadata.
         package enum ListPeers: Sendable {
             /// Request type for "ListPeers".
@@ -1229,6 +1268,9 @@ package enum Warren_V1_WarrenAPI: Sendable {
             GetNetwork.descriptor,
             DeleteNetwork.descriptor,
             ListNetworks.descriptor,
+            EnableIngress.descriptor,
+            DisableIngress.descriptor,
+            GetIngress.descriptor,
             ListPeers.descriptor,
             CheckSecondPort.descriptor,
             ProbePorts.descriptor,
@@ -2193,6 +2235,57 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_ListNetworksRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListNetworksResponse>
+
+        /// Handle the "EnableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress. These need feature level 10.
+        /// > Stores the settings and deploys the proxy's stack, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_EnableIngressRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_EnableIngressResponse` messages.
+        func enableIngress(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_EnableIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EnableIngressResponse>
+
+        /// Handle the "DisableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the deletion of that stack. Certificates are kept.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DisableIngressRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DisableIngressResponse` messages.
+        func disableIngress(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DisableIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DisableIngressResponse>
+
+        /// Handle the "GetIngress" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetIngressRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetIngressResponse` messages.
+        func getIngress(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetIngressResponse>
 
         /// Handle the "ListPeers" method.
         ///
@@ -3607,6 +3700,57 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_ListNetworksRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListNetworksResponse>
+
+        /// Handle the "EnableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress. These need feature level 10.
+        /// > Stores the settings and deploys the proxy's stack, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_EnableIngressResponse` message.
+        func enableIngress(
+            request: GRPCCore.ServerRequest<Warren_V1_EnableIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_EnableIngressResponse>
+
+        /// Handle the "DisableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the deletion of that stack. Certificates are kept.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DisableIngressResponse` message.
+        func disableIngress(
+            request: GRPCCore.ServerRequest<Warren_V1_DisableIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DisableIngressResponse>
+
+        /// Handle the "GetIngress" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetIngressResponse` message.
+        func getIngress(
+            request: GRPCCore.ServerRequest<Warren_V1_GetIngressRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetIngressResponse>
 
         /// Handle the "ListPeers" method.
         ///
@@ -5026,6 +5170,57 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_ListNetworksResponse
 
+        /// Handle the "EnableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress. These need feature level 10.
+        /// > Stores the settings and deploys the proxy's stack, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_EnableIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_EnableIngressResponse` to respond with.
+        func enableIngress(
+            request: Warren_V1_EnableIngressRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_EnableIngressResponse
+
+        /// Handle the "DisableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the deletion of that stack. Certificates are kept.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DisableIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DisableIngressResponse` to respond with.
+        func disableIngress(
+            request: Warren_V1_DisableIngressRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DisableIngressResponse
+
+        /// Handle the "GetIngress" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetIngressRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetIngressResponse` to respond with.
+        func getIngress(
+            request: Warren_V1_GetIngressRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetIngressResponse
+
         /// Handle the "ListPeers" method.
         ///
         /// > Source IDL Documentation:
@@ -6155,6 +6350,39 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.EnableIngress.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EnableIngressRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EnableIngressResponse>(),
+            handler: { request, context in
+                try await self.enableIngress(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DisableIngress.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DisableIngressRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DisableIngressResponse>(),
+            handler: { request, context in
+                try await self.disableIngress(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetIngress.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetIngressRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetIngressResponse>(),
+            handler: { request, context in
+                try await self.getIngress(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ListPeers.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListPeersRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListPeersResponse>(),
@@ -7100,6 +7328,39 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListNetworksResponse> {
         let response = try await self.listNetworks(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func enableIngress(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_EnableIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_EnableIngressResponse> {
+        let response = try await self.enableIngress(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func disableIngress(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DisableIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DisableIngressResponse> {
+        let response = try await self.disableIngress(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getIngress(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetIngressResponse> {
+        let response = try await self.getIngress(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -8207,6 +8468,45 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListNetworksResponse> {
         return GRPCCore.ServerResponse<Warren_V1_ListNetworksResponse>(
             message: try await self.listNetworks(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func enableIngress(
+        request: GRPCCore.ServerRequest<Warren_V1_EnableIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_EnableIngressResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_EnableIngressResponse>(
+            message: try await self.enableIngress(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func disableIngress(
+        request: GRPCCore.ServerRequest<Warren_V1_DisableIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DisableIngressResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DisableIngressResponse>(
+            message: try await self.disableIngress(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getIngress(
+        request: GRPCCore.ServerRequest<Warren_V1_GetIngressRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetIngressResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetIngressResponse>(
+            message: try await self.getIngress(
                 request: request.message,
                 context: context
             ),
@@ -9857,6 +10157,72 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListNetworksResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListNetworksResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "EnableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress. These need feature level 10.
+        /// > Stores the settings and deploys the proxy's stack, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EnableIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EnableIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func enableIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EnableIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EnableIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EnableIngressResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableIngressResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DisableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the deletion of that stack. Certificates are kept.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DisableIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DisableIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func disableIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DisableIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DisableIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DisableIngressResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableIngressResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetIngress" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetIngressResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetIngressResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListPeers" method.
@@ -12318,6 +12684,105 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.ListNetworks.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "EnableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress. These need feature level 10.
+        /// > Stores the settings and deploys the proxy's stack, in one transaction.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_EnableIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_EnableIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_EnableIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func enableIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_EnableIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_EnableIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_EnableIngressResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableIngressResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.EnableIngress.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DisableIngress" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts the deletion of that stack. Certificates are kept.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DisableIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DisableIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DisableIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func disableIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DisableIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DisableIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DisableIngressResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableIngressResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DisableIngress.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetIngress" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetIngressRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetIngressRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetIngressResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getIngress<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetIngressRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetIngressRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetIngressResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetIngressResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetIngress.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -14830,6 +15295,90 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListNetworksRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListNetworksResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EnableIngress" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The ingress. These need feature level 10.
+    /// > Stores the settings and deploys the proxy's stack, in one transaction.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_EnableIngressRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enableIngress<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_EnableIngressRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.enableIngress(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_EnableIngressRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_EnableIngressResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DisableIngress" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts the deletion of that stack. Certificates are kept.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DisableIngressRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func disableIngress<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DisableIngressRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.disableIngress(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DisableIngressRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DisableIngressResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetIngress" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetIngressRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getIngress<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetIngressRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getIngress(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetIngressRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetIngressResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -17406,6 +17955,102 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.listNetworks(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "EnableIngress" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The ingress. These need feature level 10.
+    /// > Stores the settings and deploys the proxy's stack, in one transaction.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enableIngress<Result>(
+        _ message: Warren_V1_EnableIngressRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_EnableIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_EnableIngressRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.enableIngress(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DisableIngress" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts the deletion of that stack. Certificates are kept.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func disableIngress<Result>(
+        _ message: Warren_V1_DisableIngressRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DisableIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DisableIngressRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.disableIngress(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetIngress" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getIngress<Result>(
+        _ message: Warren_V1_GetIngressRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetIngressResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetIngressRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getIngress(
             request: request,
             options: options,
             onResponse: handleResponse

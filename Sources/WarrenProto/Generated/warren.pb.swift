@@ -1017,6 +1017,9 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// Warren gives one of its own ports to the service
   case portYielded // = 30
+
+  /// the ingress cannot serve one of its host names
+  case notPublished // = 140
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1044,6 +1047,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 16: self = .dataShared
     case 17: self = .dataFound
     case 30: self = .portYielded
+    case 140: self = .notPublished
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1069,6 +1073,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .dataShared: return 16
     case .dataFound: return 17
     case .portYielded: return 30
+    case .notPublished: return 140
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1094,6 +1099,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .dataShared,
     .dataFound,
     .portYielded,
+    .notPublished,
   ]
 
 }
@@ -1852,6 +1858,22 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
   package var contexts: [Warren_V1_ContextRecord] {
     get {_storage._contexts}
     set {_uniqueStorage()._contexts = newValue}
+  }
+
+  /// Absent while the ingress is off. Needs feature level 10.
+  package var ingress: Warren_V1_IngressSettings {
+    get {_storage._ingress ?? Warren_V1_IngressSettings()}
+    set {_uniqueStorage()._ingress = newValue}
+  }
+  /// Returns true if `ingress` has been explicitly set.
+  package var hasIngress: Bool {_storage._ingress != nil}
+  /// Clears the value of `ingress`. Subsequent reads from it will return its default value.
+  package mutating func clearIngress() {_uniqueStorage()._ingress = nil}
+
+  /// grows whenever a service claims a host name
+  package var hostClaims: UInt64 {
+    get {_storage._hostClaims}
+    set {_uniqueStorage()._hostClaims = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2861,6 +2883,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package var hasSchedule: Bool {_storage._schedule != nil}
   /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
   package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
+
+  /// The names under which the ingress publishes it. Needs feature level 10.
+  package var https: [Warren_V1_HTTPSName] {
+    get {_storage._https}
+    set {_uniqueStorage()._https = newValue}
+  }
 
   /// For what it writes to, by mount target; "*" is for every other target. Needs feature level 9.
   package var backups: Dictionary<String,Warren_V1_BackupPolicy> {
@@ -9187,6 +9215,264 @@ package nonisolated struct Warren_V1_ListSecretsResponse: Sendable {
   package init() {}
 }
 
+package nonisolated struct Warren_V1_IngressSettings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var email: String = String()
+
+  /// the URL of the directory
+  package var acmeServer: String = String()
+
+  /// PEM: the roots of a private ACME server
+  package var acmeCa: String = String()
+
+  package var image: String = String()
+
+  package var constraints: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_HTTPSName: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// in lower case; may begin with "*."
+  package var host: String = String()
+
+  /// of the container; 0 = the evident one
+  package var port: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_IngressHost: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var service: String = String()
+
+  /// 0 = not known
+  package var port: UInt32 = 0
+
+  package var fromLabels: Bool = false
+
+  package var certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_certificateExpiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_certificateExpiresAt = newValue}
+  }
+  /// Returns true if `certificateExpiresAt` has been explicitly set.
+  package var hasCertificateExpiresAt: Bool {self._certificateExpiresAt != nil}
+  /// Clears the value of `certificateExpiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificateExpiresAt() {self._certificateExpiresAt = nil}
+
+  /// empty when nothing is wrong
+  package var problem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _certificateExpiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// What is absent keeps its value.
+package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var email: String {
+    get {_email ?? String()}
+    set {_email = newValue}
+  }
+  /// Returns true if `email` has been explicitly set.
+  package var hasEmail: Bool {self._email != nil}
+  /// Clears the value of `email`. Subsequent reads from it will return its default value.
+  package mutating func clearEmail() {self._email = nil}
+
+  package var acmeServer: String {
+    get {_acmeServer ?? String()}
+    set {_acmeServer = newValue}
+  }
+  /// Returns true if `acmeServer` has been explicitly set.
+  package var hasAcmeServer: Bool {self._acmeServer != nil}
+  /// Clears the value of `acmeServer`. Subsequent reads from it will return its default value.
+  package mutating func clearAcmeServer() {self._acmeServer = nil}
+
+  package var acmeCa: String {
+    get {_acmeCa ?? String()}
+    set {_acmeCa = newValue}
+  }
+  /// Returns true if `acmeCa` has been explicitly set.
+  package var hasAcmeCa: Bool {self._acmeCa != nil}
+  /// Clears the value of `acmeCa`. Subsequent reads from it will return its default value.
+  package mutating func clearAcmeCa() {self._acmeCa = nil}
+
+  package var image: String {
+    get {_image ?? String()}
+    set {_image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  package var hasImage: Bool {self._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  package mutating func clearImage() {self._image = nil}
+
+  /// replace the present ones
+  package var constraints: [String] = []
+
+  package var clearConstraints_p: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _email: String? = nil
+  fileprivate var _acmeServer: String? = nil
+  fileprivate var _acmeCa: String? = nil
+  fileprivate var _image: String? = nil
+}
+
+package nonisolated struct Warren_V1_EnableIngressResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var settings: Warren_V1_IngressSettings {
+    get {_settings ?? Warren_V1_IngressSettings()}
+    set {_settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  package var hasSettings: Bool {self._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  package mutating func clearSettings() {self._settings = nil}
+
+  package var proxy: Warren_V1_Service {
+    get {_proxy ?? Warren_V1_Service()}
+    set {_proxy = newValue}
+  }
+  /// Returns true if `proxy` has been explicitly set.
+  package var hasProxy: Bool {self._proxy != nil}
+  /// Clears the value of `proxy`. Subsequent reads from it will return its default value.
+  package mutating func clearProxy() {self._proxy = nil}
+
+  package var findings: [Warren_V1_Finding] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _settings: Warren_V1_IngressSettings? = nil
+  fileprivate var _proxy: Warren_V1_Service? = nil
+}
+
+package nonisolated struct Warren_V1_DisableIngressRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DisableIngressResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// absent when there is no stack to delete
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_GetIngressRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var page: Warren_V1_Page {
+    get {_page ?? Warren_V1_Page()}
+    set {_page = newValue}
+  }
+  /// Returns true if `page` has been explicitly set.
+  package var hasPage: Bool {self._page != nil}
+  /// Clears the value of `page`. Subsequent reads from it will return its default value.
+  package mutating func clearPage() {self._page = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _page: Warren_V1_Page? = nil
+}
+
+package nonisolated struct Warren_V1_GetIngressResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// absent while the ingress is off
+  package var settings: Warren_V1_IngressSettings {
+    get {_settings ?? Warren_V1_IngressSettings()}
+    set {_settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  package var hasSettings: Bool {self._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  package mutating func clearSettings() {self._settings = nil}
+
+  package var proxy: Warren_V1_Service {
+    get {_proxy ?? Warren_V1_Service()}
+    set {_proxy = newValue}
+  }
+  /// Returns true if `proxy` has been explicitly set.
+  package var hasProxy: Bool {self._proxy != nil}
+  /// Clears the value of `proxy`. Subsequent reads from it will return its default value.
+  package mutating func clearProxy() {self._proxy = nil}
+
+  /// of the proxy's stack
+  package var composeFile: String = String()
+
+  /// that concern no single host name
+  package var problems: [String] = []
+
+  package var hosts: [Warren_V1_IngressHost] = []
+
+  package var nextPageToken: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _settings: Warren_V1_IngressSettings? = nil
+  fileprivate var _proxy: Warren_V1_Service? = nil
+}
+
 package nonisolated struct Warren_V1_CreateNetworkRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -11037,7 +11323,7 @@ nonisolated extension Warren_V1_Disposal: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}n\u{1}FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_ConditionSeverity: SwiftProtobuf._ProtoNameProviding {
@@ -11134,7 +11420,7 @@ nonisolated extension Warren_V1_Meta: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -11154,6 +11440,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _discardedVolumes: Dictionary<String,SwiftProtobuf.Google_Protobuf_Timestamp> = [:]
     var _silences: [Warren_V1_AlertSilence] = []
     var _contexts: [Warren_V1_ContextRecord] = []
+    var _ingress: Warren_V1_IngressSettings? = nil
+    var _hostClaims: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11181,6 +11469,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _discardedVolumes = source._discardedVolumes
       _silences = source._silences
       _contexts = source._contexts
+      _ingress = source._ingress
+      _hostClaims = source._hostClaims
     }
   }
 
@@ -11216,6 +11506,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.Google_Protobuf_Timestamp>.self, value: &_storage._discardedVolumes) }()
         case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._silences) }()
         case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
+        case 140: try { try decoder.decodeSingularMessageField(value: &_storage._ingress) }()
+        case 141: try { try decoder.decodeSingularUInt64Field(value: &_storage._hostClaims) }()
         default: break
         }
       }
@@ -11279,6 +11571,12 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._contexts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._contexts, fieldNumber: 41)
       }
+      try { if let v = _storage._ingress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+      } }()
+      if _storage._hostClaims != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._hostClaims, fieldNumber: 141)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11305,6 +11603,8 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._discardedVolumes != rhs_storage._discardedVolumes {return false}
         if _storage._silences != rhs_storage._silences {return false}
         if _storage._contexts != rhs_storage._contexts {return false}
+        if _storage._ingress != rhs_storage._ingress {return false}
+        if _storage._hostClaims != rhs_storage._hostClaims {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -12726,7 +13026,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}w\u{1}https\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -12739,6 +13039,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _startsAfterCompletion: [String] = []
     var _startsAfterStart: [String] = []
     var _schedule: Warren_V1_JobSchedule? = nil
+    var _https: [Warren_V1_HTTPSName] = []
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
 
       // This property is used as the initial default value for new instances of the type.
@@ -12760,6 +13061,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _startsAfterCompletion = source._startsAfterCompletion
       _startsAfterStart = source._startsAfterStart
       _schedule = source._schedule
+      _https = source._https
       _backups = source._backups
     }
   }
@@ -12815,6 +13117,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
+        case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         default: break
         }
       }
@@ -12868,6 +13171,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._backups.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: _storage._backups, fieldNumber: 21)
       }
+      if !_storage._https.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._https, fieldNumber: 140)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12887,6 +13193,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._startsAfterCompletion != rhs_storage._startsAfterCompletion {return false}
         if _storage._startsAfterStart != rhs_storage._startsAfterStart {return false}
         if _storage._schedule != rhs_storage._schedule {return false}
+        if _storage._https != rhs_storage._https {return false}
         if _storage._backups != rhs_storage._backups {return false}
         return true
       }
@@ -23530,6 +23837,410 @@ nonisolated extension Warren_V1_ListSecretsResponse: SwiftProtobuf.Message, Swif
 
   package static func ==(lhs: Warren_V1_ListSecretsResponse, rhs: Warren_V1_ListSecretsResponse) -> Bool {
     if lhs.secrets != rhs.secrets {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IngressSettings"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.email) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.acmeServer) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.acmeCa) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.email.isEmpty {
+      try visitor.visitSingularStringField(value: self.email, fieldNumber: 1)
+    }
+    if !self.acmeServer.isEmpty {
+      try visitor.visitSingularStringField(value: self.acmeServer, fieldNumber: 2)
+    }
+    if !self.acmeCa.isEmpty {
+      try visitor.visitSingularStringField(value: self.acmeCa, fieldNumber: 3)
+    }
+    if !self.image.isEmpty {
+      try visitor.visitSingularStringField(value: self.image, fieldNumber: 4)
+    }
+    if !self.constraints.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.constraints, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_IngressSettings, rhs: Warren_V1_IngressSettings) -> Bool {
+    if lhs.email != rhs.email {return false}
+    if lhs.acmeServer != rhs.acmeServer {return false}
+    if lhs.acmeCa != rhs.acmeCa {return false}
+    if lhs.image != rhs.image {return false}
+    if lhs.constraints != rhs.constraints {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_HTTPSName: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HTTPSName"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}port\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.host) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.port) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.host.isEmpty {
+      try visitor.visitSingularStringField(value: self.host, fieldNumber: 1)
+    }
+    if self.port != 0 {
+      try visitor.visitSingularUInt32Field(value: self.port, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_HTTPSName, rhs: Warren_V1_HTTPSName) -> Bool {
+    if lhs.host != rhs.host {return false}
+    if lhs.port != rhs.port {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_IngressHost: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IngressHost"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}service\0\u{1}port\0\u{3}from_labels\0\u{3}certificate_expires_at\0\u{1}problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.port) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.fromLabels) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._certificateExpiresAt) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 2)
+    }
+    if self.port != 0 {
+      try visitor.visitSingularUInt32Field(value: self.port, fieldNumber: 3)
+    }
+    if self.fromLabels != false {
+      try visitor.visitSingularBoolField(value: self.fromLabels, fieldNumber: 4)
+    }
+    try { if let v = self._certificateExpiresAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_IngressHost, rhs: Warren_V1_IngressHost) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.service != rhs.service {return false}
+    if lhs.port != rhs.port {return false}
+    if lhs.fromLabels != rhs.fromLabels {return false}
+    if lhs._certificateExpiresAt != rhs._certificateExpiresAt {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EnableIngressRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._email) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._acmeServer) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._acmeCa) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._image) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.clearConstraints_p) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._email {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._acmeServer {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._acmeCa {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._image {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
+    if !self.constraints.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.constraints, fieldNumber: 5)
+    }
+    if self.clearConstraints_p != false {
+      try visitor.visitSingularBoolField(value: self.clearConstraints_p, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_EnableIngressRequest, rhs: Warren_V1_EnableIngressRequest) -> Bool {
+    if lhs._email != rhs._email {return false}
+    if lhs._acmeServer != rhs._acmeServer {return false}
+    if lhs._acmeCa != rhs._acmeCa {return false}
+    if lhs._image != rhs._image {return false}
+    if lhs.constraints != rhs.constraints {return false}
+    if lhs.clearConstraints_p != rhs.clearConstraints_p {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_EnableIngressResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EnableIngressResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{1}findings\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._proxy) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._proxy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_EnableIngressResponse, rhs: Warren_V1_EnableIngressResponse) -> Bool {
+    if lhs._settings != rhs._settings {return false}
+    if lhs._proxy != rhs._proxy {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DisableIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DisableIngressRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DisableIngressRequest, rhs: Warren_V1_DisableIngressRequest) -> Bool {
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DisableIngressResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DisableIngressResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DisableIngressResponse, rhs: Warren_V1_DisableIngressResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetIngressRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._page {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetIngressRequest, rhs: Warren_V1_GetIngressRequest) -> Bool {
+    if lhs._page != rhs._page {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetIngressResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetIngressResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{3}compose_file\0\u{1}problems\0\u{1}hosts\0\u{3}next_page_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._proxy) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.composeFile) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.problems) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.hosts) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._proxy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.composeFile.isEmpty {
+      try visitor.visitSingularStringField(value: self.composeFile, fieldNumber: 3)
+    }
+    if !self.problems.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.problems, fieldNumber: 4)
+    }
+    if !self.hosts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.hosts, fieldNumber: 5)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetIngressResponse, rhs: Warren_V1_GetIngressResponse) -> Bool {
+    if lhs._settings != rhs._settings {return false}
+    if lhs._proxy != rhs._proxy {return false}
+    if lhs.composeFile != rhs.composeFile {return false}
+    if lhs.problems != rhs.problems {return false}
+    if lhs.hosts != rhs.hosts {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -338,6 +338,10 @@ package nonisolated struct Warren_V1_AssignmentPart: Sendable {
 
   package var removedNetwork: [String] = []
 
+  package var updatedIngress: [Warren_V1_IngressRecord] = []
+
+  package var removedIngress: [String] = []
+
   package var updatedCatalog: [Warren_V1_CatalogRecord] = []
 
   package var removedCatalog: [String] = []
@@ -427,6 +431,88 @@ package nonisolated struct Warren_V1_BackupPlan: Sendable {
 
   fileprivate var _destination: Warren_V1_BackupDestination? = nil
   fileprivate var _access: Warren_V1_BackupAccess? = nil
+}
+
+/// One entry of what a node needs for its ingress proxy. The worker's journal holds it sealed.
+package nonisolated struct Warren_V1_IngressRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var record: Warren_V1_IngressRecord.OneOf_Record? = nil
+
+  package var route: Warren_V1_IngressRoute {
+    get {
+      if case .route(let v)? = record {return v}
+      return Warren_V1_IngressRoute()
+    }
+    set {record = .route(newValue)}
+  }
+
+  package var certificate: Warren_V1_ProxyCertificate {
+    get {
+      if case .certificate(let v)? = record {return v}
+      return Warren_V1_ProxyCertificate()
+    }
+    set {record = .certificate(newValue)}
+  }
+
+  package var accountThumbprint: String {
+    get {
+      if case .accountThumbprint(let v)? = record {return v}
+      return String()
+    }
+    set {record = .accountThumbprint(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Record: Equatable, Sendable {
+    case route(Warren_V1_IngressRoute)
+    case certificate(Warren_V1_ProxyCertificate)
+    case accountThumbprint(String)
+
+  }
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_IngressRoute: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var serviceID: String = String()
+
+  package var name: String = String()
+
+  package var virtualIp: String = String()
+
+  package var hosts: [Warren_V1_HTTPSName] = []
+
+  package var labels: Dictionary<String,String> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ProxyCertificate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  /// PEM
+  package var chain: String = String()
+
+  /// PEM
+  package var key: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// One object as the Docker API may show it, with all other fields left out. Also its form in the worker's journal.
@@ -2099,7 +2185,7 @@ nonisolated extension Warren_V1_SessionOpened: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AssignmentPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0\u{4}\u{b}updated_backups\0\u{3}removed_backups\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0\u{4}\u{b}updated_backups\0\u{3}removed_backups\0\u{4}v\u{1}updated_ingress\0\u{3}removed_ingress\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2119,6 +2205,8 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.removedCatalog) }()
       case 21: try { try decoder.decodeRepeatedMessageField(value: &self.updatedBackups) }()
       case 22: try { try decoder.decodeRepeatedStringField(value: &self.removedBackups) }()
+      case 140: try { try decoder.decodeRepeatedMessageField(value: &self.updatedIngress) }()
+      case 141: try { try decoder.decodeRepeatedStringField(value: &self.removedIngress) }()
       default: break
       }
     }
@@ -2161,6 +2249,12 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if !self.removedBackups.isEmpty {
       try visitor.visitRepeatedStringField(value: self.removedBackups, fieldNumber: 22)
     }
+    if !self.updatedIngress.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.updatedIngress, fieldNumber: 140)
+    }
+    if !self.removedIngress.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removedIngress, fieldNumber: 141)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2173,6 +2267,8 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if lhs.removedSecrets != rhs.removedSecrets {return false}
     if lhs.updatedNetwork != rhs.updatedNetwork {return false}
     if lhs.removedNetwork != rhs.removedNetwork {return false}
+    if lhs.updatedIngress != rhs.updatedIngress {return false}
+    if lhs.removedIngress != rhs.removedIngress {return false}
     if lhs.updatedCatalog != rhs.updatedCatalog {return false}
     if lhs.removedCatalog != rhs.removedCatalog {return false}
     if lhs.updatedBackups != rhs.updatedBackups {return false}
@@ -2285,6 +2381,175 @@ nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftPro
     if lhs.stack != rhs.stack {return false}
     if lhs.service != rhs.service {return false}
     if lhs.group != rhs.group {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IngressRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}route\0\u{1}certificate\0\u{3}account_thumbprint\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Warren_V1_IngressRoute?
+        var hadOneofValue = false
+        if let current = self.record {
+          hadOneofValue = true
+          if case .route(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.record = .route(v)
+        }
+      }()
+      case 2: try {
+        var v: Warren_V1_ProxyCertificate?
+        var hadOneofValue = false
+        if let current = self.record {
+          hadOneofValue = true
+          if case .certificate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.record = .certificate(v)
+        }
+      }()
+      case 3: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.record != nil {try decoder.handleConflictingOneOf()}
+          self.record = .accountThumbprint(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.record {
+    case .route?: try {
+      guard case .route(let v)? = self.record else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .certificate?: try {
+      guard case .certificate(let v)? = self.record else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .accountThumbprint?: try {
+      guard case .accountThumbprint(let v)? = self.record else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_IngressRecord, rhs: Warren_V1_IngressRecord) -> Bool {
+    if lhs.record != rhs.record {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IngressRoute"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_id\0\u{1}name\0\u{3}virtual_ip\0\u{1}hosts\0\u{1}labels\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.serviceID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.virtualIp) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.hosts) }()
+      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.serviceID.isEmpty {
+      try visitor.visitSingularStringField(value: self.serviceID, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.virtualIp.isEmpty {
+      try visitor.visitSingularStringField(value: self.virtualIp, fieldNumber: 3)
+    }
+    if !self.hosts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.hosts, fieldNumber: 4)
+    }
+    if !self.labels.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.labels, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_IngressRoute, rhs: Warren_V1_IngressRoute) -> Bool {
+    if lhs.serviceID != rhs.serviceID {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.virtualIp != rhs.virtualIp {return false}
+    if lhs.hosts != rhs.hosts {return false}
+    if lhs.labels != rhs.labels {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ProxyCertificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ProxyCertificate"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}chain\0\u{1}key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.chain) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.chain.isEmpty {
+      try visitor.visitSingularStringField(value: self.chain, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ProxyCertificate, rhs: Warren_V1_ProxyCertificate) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.chain != rhs.chain {return false}
+    if lhs.key != rhs.key {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,6 +60,9 @@ package final class Journal: Sendable {
       try database.execute(sql: "CREATE TABLE backup_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
       try database.execute(sql: "CREATE TABLE backup_record (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
     }
+    migrator.registerMigration("8") { database in
+      try database.execute(sql: "CREATE TABLE ingress (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
+    }
     return migrator
   }
 

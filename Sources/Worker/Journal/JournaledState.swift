@@ -8,6 +8,7 @@ struct JournaledState: Sendable {
   private let journal: Journal
   private let secrets: JournalTable<NodeSecret>
   private let network: JournalTable<NetworkRecord>
+  private let ingress: JournalTable<IngressRecord>
   private let catalog: JournalTable<CatalogRecord>
   private let backups: JournalTable<BackupPlan>
   private let clock: any Clock<Duration>
@@ -32,6 +33,9 @@ struct JournaledState: Sendable {
         return (records, [])
       },
       write: { try await journal.save(network: $0) })
+    ingress = JournalTable(
+      "ingress", logger: logger, read: { try await journal.ingressRecords() },
+      write: { try await journal.save(ingress: $0) })
     catalog = JournalTable(
       "catalog", logger: logger,
       read: {
@@ -52,6 +56,7 @@ struct JournaledState: Sendable {
     for id in unreadable { logger.error("secret.unreadable", metadata: ["value": "\(id)"]) }
     state.secrets.updated = secrets
     state.network.updated = try await journal.networkRecords()
+    state.ingress.updated = try await journal.ingressRecords().records
     state.catalog.updated = try await journal.catalogRecords()
     state.backups.updated = try await journal.backupPlans().records
     state.tasks.updated = try await journal.load().map(\.task)
@@ -76,9 +81,10 @@ struct JournaledState: Sendable {
     storable.updated = storable.updated.map(\.forJournal)
     let hasSecrets = await secrets.save(storable, isComplete: assignment.isComplete)
     let hasNetwork = await network.save(assignment.network, isComplete: assignment.isComplete)
+    let hasIngress = await ingress.save(assignment.ingress, isComplete: assignment.isComplete)
     let hasCatalog = await catalog.save(assignment.catalog, isComplete: assignment.isComplete)
     let hasBackups = await backups.save(assignment.backups, isComplete: assignment.isComplete)
-    return hasSecrets && hasNetwork && hasCatalog && hasBackups
+    return hasSecrets && hasNetwork && hasIngress && hasCatalog && hasBackups
   }
 }
 

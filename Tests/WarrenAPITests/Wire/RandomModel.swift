@@ -59,6 +59,8 @@ extension RandomModel {
     value.verifiesData = bool()
     value.discardedVolumes = [text(): time()]
     value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
+    value.ingress = optional { $0.ingressSettings() }
+    value.hostClaims = uint64()
     value.contexts = list { ContextRecord(name: $0.text(), serial: $0.text(), expiresAt: $0.time()) }
     value.unknown = unknown()
     return value
@@ -213,6 +215,7 @@ extension RandomModel {
     spec.startsAfterCompletion = texts()
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
+    spec.https = list { $0.httpsName() }
     spec.backups[text()] = optional { $0.backupPolicy() }
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)

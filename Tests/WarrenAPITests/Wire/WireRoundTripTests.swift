@@ -104,6 +104,7 @@ struct WireRoundTripTests {
       assignment.secrets = Changes(updated: (0..<random.int(0...3)).map { _ in random.nodeSecret() }, removed: random.texts().map { .init($0) })
       assignment.network = Changes(updated: random.list { $0.networkRecord() }, removed: random.texts())
       assignment.catalog = Changes(updated: random.list { $0.catalogRecord() }, removed: random.texts())
+      assignment.ingress = Changes(updated: random.list { $0.ingressRecord() }, removed: random.texts())
       assignment.backups = Changes(updated: random.list { $0.backupPlan() }, removed: random.texts())
       let limit = random.pick([1, 200, 2000, 1 << 20])
       let parts = try assignment.wire(partBytes: limit)

@@ -1,0 +1,50 @@
+/// A host name under which the ingress publishes a service.
+package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
+  package static let mostPerService = 100
+
+  /// As `HostName.normalized` returns it.
+  package var host: String
+  /// Where the container serves plain HTTP; 0 for the port that is evident.
+  package var port: UInt16
+
+  package init(host: String, port: UInt16 = 0) {
+    self.host = host
+    self.port = port
+  }
+
+  /// Parses `NAME[:PORT]`.
+  package init(_ text: String) throws(WarrenError) {
+    let what = "https \(text.quoted) is not valid"
+    let remedy = "write NAME or NAME:PORT, such as app.example.com:8080"
+    if text.contains("/") { throw .invalid(what, "it has a scheme or a path", remedy) }
+    let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    self.init(host: try HostName.normalized(String(parts[0])))
+    guard parts.count == 2 else { return }
+    guard parts[1].allSatisfy(\.isNumber), let number = UInt16(parts[1]), number > 0 else {
+      throw .invalid(what, "its port is not a number from 1 to 65535", remedy)
+    }
+    port = number
+  }
+
+  package var description: String { port == 0 ? host : "\(host):\(port)" }
+}
+
+extension ServiceSpec {
+  func validateHTTPS() throws(WarrenError) {
+    if https.isEmpty { return }
+    let what = "https of service \(name) is not valid"
+    if https.count > HTTPSName.mostPerService {
+      throw .invalid(what, "it has \(https.count) names", "use at most \(HTTPSName.mostPerService), or a wildcard")
+    }
+    var seen: Set<String> = []
+    for host in https.map(\.host) {
+      let normalized = try HostName.normalized(host)
+      if normalized != host { throw .invalid(what, "\(host.quoted) is not normalized", "write \(normalized)") }
+      if !seen.insert(host).inserted { throw .invalid(what, "it has \(host) twice", "give each name once") }
+    }
+    if schedule != nil { throw .invalid(what, "a scheduled job takes no connections", "remove https or the schedule") }
+    if task.network == .none, task.networkOf.isEmpty {
+      throw .invalid(what, "the service has no network", "remove https, or give the service a network")
+    }
+  }
+}

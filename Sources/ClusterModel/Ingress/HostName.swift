@@ -1,0 +1,24 @@
+/// DNS names for routes and certificates.
+package enum HostName {
+  /// The name in lower case and without a final dot. It has only letters, digits, hyphens and dots, after an
+  /// optional `*.`, so it is safe in a Traefik rule and as a program's argument.
+  /// - Throws: `invalidArgument`.
+  package static func normalized(_ text: String) throws(WarrenError) -> String {
+    let what = "host name \(text.quoted) is not valid"
+    let remedy = "write a name such as app.example.com or *.example.com"
+    guard text.unicodeScalars.allSatisfy(\.isASCII) else {
+      throw .invalid(what, "it is not ASCII", "write its Punycode form (xn--...), as in your DNS zone")
+    }
+    let name = (text.hasSuffix(".") ? String(text.dropLast()) : text).lowercased()
+    if name.utf8.count > 253 { throw .invalid(what, "it has more than 253 characters", remedy) }
+    let labels = name.dropFirst(isWildcard(name) ? 2 : 0).split(separator: ".", omittingEmptySubsequences: false)
+    for label in labels.map(String.init) {
+      if let why = label.whyNotDNSLabel { throw .invalid(what, "of its part \(label.quoted), \(why)", remedy) }
+    }
+    if labels.last?.allSatisfy(\.isNumber) == true { throw .invalid(what, "it is an IP address or a number", remedy) }
+    if labels.count < 2 { throw .invalid(what, "it has no domain", remedy) }
+    return name
+  }
+
+  package static func isWildcard(_ name: String) -> Bool { name.hasPrefix("*.") }
+}

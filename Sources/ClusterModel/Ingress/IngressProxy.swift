@@ -1,0 +1,24 @@
+/// What managers and nodes agree on about the ingress's Traefik.
+package enum IngressProxy {
+  package static let stack = "warren-ingress"
+  package static let service = "warren-ingress_proxy"
+  package static let defaultImage = "traefik:v3.7"
+  /// The user and group id that it runs as.
+  package static let user: UInt32 = 65532
+  /// Where its node mounts its routes, its certificates and its Docker API socket.
+  package static let directory = "/run/warren-ingress"
+  /// Answers 200 on port 80, for any host name, while the proxy has its configuration and is not stopping.
+  package static let healthPath = "/.well-known/warren/health"
+  /// It forwards ACME challenges to this port of its own loopback interface.
+  package static let challengePort: UInt16 = 8402
+  /// The argument that makes Traefik read its node's files.
+  package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
+}
+
+extension TaskSpec {
+  /// The stack's name is not enough: a user's stack from before the ingress may have it too.
+  package var isIngressProxy: Bool {
+    container.labels[ServiceSpec.stackLabel] == IngressProxy.stack
+      && container.args.contains(IngressProxy.fileProviderArgument)
+  }
+}

@@ -1,0 +1,48 @@
+/// One entry of what a node needs for its ingress proxy. Nodes without a proxy get none.
+package enum IngressRecord: Hashable, Sendable, Identifiable {
+  case route(IngressRoute)
+  case certificate(ProxyCertificate)
+  /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
+  case account(thumbprint: String)
+
+  package var id: String {
+    switch self {
+    case .route(let route): "route/\(route.id)"
+    case .certificate(let certificate): "certificate/\(certificate.id)"
+    case .account: "account"
+    }
+  }
+}
+
+/// A service as the proxy sees it.
+package struct IngressRoute: Hashable, Sendable, Identifiable {
+  package var id: ServiceID
+  package var name: String
+  package var virtualIP: IPv4Address
+  /// Port 0 means that the port is not known, and the proxy answers 503.
+  package var hosts: [HTTPSName] = []
+  /// Its Traefik labels, adapted to the ingress.
+  package var labels: [String: String] = [:]
+
+  package init(id: ServiceID, name: String, virtualIP: IPv4Address) {
+    self.id = id
+    self.name = name
+    self.virtualIP = virtualIP
+  }
+}
+
+/// A certificate chain and its private key, both as PEM.
+package struct ProxyCertificate: Hashable, Sendable, Identifiable, CustomStringConvertible {
+  package var id: String
+  package var chain: String
+  package var key: String
+
+  package init(id: String, chain: String, key: String) {
+    self.id = id
+    self.chain = chain
+    self.key = key
+  }
+
+  /// Keeps the key out of logs.
+  package var description: String { "certificate \(id)" }
+}

@@ -1,0 +1,17 @@
+/// The options of `warren ingress enable`.
+package struct IngressSettings: Hashable, Sendable {
+  package static let defaultACMEServer = "https://acme-v02.api.letsencrypt.org/directory"
+
+  /// The contact of the ACME account.
+  package var email: String
+  /// The URL of the ACME directory.
+  package var acmeServer = defaultACMEServer
+  /// The root certificates of a private ACME server, as PEM; empty for the system's.
+  package var acmeCA = ""
+  /// The proxy's image and constraints at the last `enable`. Its service may have been updated since.
+  package var image = IngressProxy.defaultImage
+  package var constraints: [String] = []
+  package var unknown = UnknownFields()
+
+  package init(email: String) { self.email = email }
+}

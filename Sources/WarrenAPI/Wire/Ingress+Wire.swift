@@ -1,0 +1,77 @@
+package import ClusterModel
+import SwiftProtobuf
+package import WarrenProto
+
+extension IngressSettings {
+  package init(wire: Warren_V1_IngressSettings) {
+    self.init(email: wire.email)
+    acmeServer = wire.acmeServer
+    acmeCA = wire.acmeCa
+    image = wire.image
+    constraints = wire.constraints
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_IngressSettings {
+    var message = Warren_V1_IngressSettings()
+    message.email = email
+    message.acmeServer = acmeServer
+    message.acmeCa = acmeCA
+    message.image = image
+    message.constraints = constraints
+    message.restore(unknown)
+    return message
+  }
+}
+
+extension HTTPSName {
+  init(wire: Warren_V1_HTTPSName) throws(WarrenError) {
+    guard let port = UInt16(exactly: wire.port) else {
+      throw .invalid("port \(wire.port) of \(wire.host.quoted) is not valid", "it is too high", "use 1 to 65535")
+    }
+    self.init(host: wire.host, port: port)
+  }
+
+  var wire: Warren_V1_HTTPSName {
+    .with {
+      $0.host = host
+      $0.port = UInt32(port)
+    }
+  }
+}
+
+extension IngressRecord {
+  /// Nil for a record that this version cannot read.
+  package init?(wire: Warren_V1_IngressRecord) {
+    switch wire.record {
+    case .route(let message):
+      guard let address = IPv4Address(message.virtualIp) else { return nil }
+      var route = IngressRoute(id: ServiceID(message.serviceID), name: message.name, virtualIP: address)
+      route.hosts = message.hosts.compactMap { try? HTTPSName(wire: $0) }
+      route.labels = message.labels
+      self = .route(route)
+    case .certificate(let message):
+      self = .certificate(ProxyCertificate(id: message.id, chain: message.chain, key: message.key))
+    case .accountThumbprint(let thumbprint): self = .account(thumbprint: thumbprint)
+    case nil: return nil
+    }
+  }
+
+  package var wire: Warren_V1_IngressRecord {
+    var message = Warren_V1_IngressRecord()
+    switch self {
+    case .route(let route):
+      message.route.serviceID = route.id.rawValue
+      message.route.name = route.name
+      message.route.virtualIp = route.virtualIP.description
+      message.route.hosts = route.hosts.map(\.wire)
+      message.route.labels = route.labels
+    case .certificate(let certificate):
+      message.certificate.id = certificate.id
+      message.certificate.chain = certificate.chain
+      message.certificate.key = certificate.key
+    case .account(let thumbprint): message.accountThumbprint = thumbprint
+    }
+    return message
+  }
+}
