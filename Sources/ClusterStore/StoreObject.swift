@@ -233,7 +233,13 @@ extension ClusterOperation: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operationTable }
   package static func change(old: Self?, new: Self?) -> StoreChange { .operation(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .operation(object.wire) }
-  package var requiredFeatureLevel: FeatureLevel { kind == .restoreBackup ? .safeguards : .operations }
+  package var requiredFeatureLevel: FeatureLevel {
+    switch kind {
+    case .failOver: .availability
+    case .restoreBackup: .safeguards
+    default: .operations
+    }
+  }
   /// Of two calls that start the same operation at once, one starts over and finds the other's.
   package var uniqueKeys: [String] {
     isFinished || kind == .pruneStack ? [] : ["\(kind.rawValue)/\(subject)"]

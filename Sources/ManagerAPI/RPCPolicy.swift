@@ -67,6 +67,7 @@ struct RPCPolicy: Sendable {
     "DeleteStacks": RPCPolicy(.admins),
     "StartVolumeMove": RPCPolicy(.admins),
     "StartDrain": RPCPolicy(.admins),
+    "StartFailover": RPCPolicy(.admins, .forwardedToLeader),
     // The leader is the manager that has to reach the repository.
     "StartRestore": RPCPolicy(.admins, .forwardedToLeader),
     "CancelOperation": RPCPolicy(.admins),

@@ -86,7 +86,7 @@ import Testing
   @Test func onlyTheseAreForwardedToTheLeader() {
     let needSessions: Set = [
       "CopyFromTask", "CopyToTask", "ListProcesses", "SignalTask",
-      "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun", "StartRestore",
+      "ControlServices", "Rebalance", "StartRun", "AttachRun", "EndRun", "StartRestore", "StartFailover",
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",

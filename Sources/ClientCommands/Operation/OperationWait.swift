@@ -119,7 +119,7 @@ extension ClusterOperation {
   fileprivate var cancellationText: String {
     let result =
       switch kind {
-      case .moveVolume: "the volume stays where it was"
+      case .moveVolume, .failOver: "the volume stays where it was"
       case .drainNode: "the node's availability is unchanged, and its remaining volumes stay"
       case .restoreBackup: restore?.scope == .lost ? "the rest stays missing" : "the data is as it was"
       case .exportVolume, .deleteStack, .pruneStack: "nothing more is changed"

@@ -9,6 +9,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case deleteStack
     case pruneStack
     case restoreBackup
+    case failOver
   }
 
   package enum State: UInt8, Sendable {
@@ -73,6 +74,8 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
   /// Paths whose replaced files are still to go to the trash.
   package var switchedPaths: [DataLocation] = []
 
+  package var failover: FailoverRequest?
+
   /// Directories that are being written. A transaction that is still in flight may switch a volume to one.
   package var copies: [DataLocation] = []
   /// Directories that a committed transaction has given up, and that are still to be deleted.
@@ -96,6 +99,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case .deleteStack: "deletion of stack \(subject)"
     case .pruneStack: "prune of stack \(subject)"
     case .restoreBackup: "restore of \(subject)"
+    case .failOver: "failover of volume \(subject)"
     }
   }
 }

@@ -29,6 +29,19 @@ extension WarrenClient {
     return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
   }
 
+  /// - Parameter confirmed: nil for a dry run, which returns what there is to confirm.
+  package func startFailover(
+    ofVolume name: String, confirmed: Warren_V1_Failover?, _ options: CallOptions
+  ) async throws -> Warren_V1_StartFailoverResponse {
+    let request = Warren_V1_StartFailoverRequest.with {
+      $0.id = name
+      $0.dryRun = confirmed == nil
+      if let confirmed { $0.failover = confirmed }
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
+    return try await call(needing: .availability) { try await $0.startFailover(request, options: options) }
+  }
+
   package func startDrain(
     ofNode node: String, grace: Duration, _ options: CallOptions
   ) async throws -> Warren_V1_Operation {

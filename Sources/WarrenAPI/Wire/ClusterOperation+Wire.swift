@@ -22,6 +22,7 @@ extension ClusterOperation {
     deletesVolumes = wire.deletesVolumes
     skipsTrash = wire.skipsTrash
     if wire.hasRestore { restore = try RestoreRequest(wire: wire.restore) }
+    if wire.hasFailover { failover = FailoverRequest(wire: wire.failover) }
     stagedPaths = wire.stagedPaths.map(DataLocation.init(wire:))
     switchedPaths = wire.switchedPaths.map(DataLocation.init(wire:))
     copies = wire.copies.map(DataLocation.init(wire:))
@@ -50,11 +51,29 @@ extension ClusterOperation {
       $0.deletesVolumes = deletesVolumes
       $0.skipsTrash = skipsTrash
       if let restore { $0.restore = restore.wire }
+      if let failover { $0.failover = failover.wire }
       $0.stagedPaths = stagedPaths.map(\.wire)
       $0.switchedPaths = switchedPaths.map(\.wire)
       $0.copies = copies.map(\.wire)
       $0.garbage = garbage.map(\.wire)
       $0.restore(unknown)
+    }
+  }
+}
+
+extension FailoverRequest {
+  package init(wire: Warren_V1_Failover) {
+    self.init(group: wire.groupID, epoch: wire.epoch)
+    if wire.hasDataTime { dataTime = Timestamp(wire: wire.dataTime) }
+    isAutomatic = wire.automatic
+  }
+
+  package var wire: Warren_V1_Failover {
+    .with {
+      $0.groupID = group
+      $0.epoch = epoch
+      if let dataTime { $0.dataTime = dataTime.wire }
+      $0.automatic = isAutomatic
     }
   }
 }

@@ -326,6 +326,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "StartFailover" metadata.
+        package enum StartFailover: Sendable {
+            /// Request type for "StartFailover".
+            package typealias Input = Warren_V1_StartFailoverRequest
+            /// Response type for "StartFailover".
+            package typealias Output = Warren_V1_StartFailoverResponse
+            /// Descriptor for "StartFailover".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartFailover",
+                type: .unary
+            )
+        }
         /// Namespace for "StartRestore" metadata.
         package enum StartRestore: Sendable {
             /// Request type for "StartRestore".
@@ -1235,6 +1248,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             RollBackStack.descriptor,
             DeleteStacks.descriptor,
             StartVolumeMove.descriptor,
+            StartFailover.descriptor,
             StartRestore.descriptor,
             StartDrain.descriptor,
             GetOperation.descriptor,
@@ -1709,6 +1723,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_StartVolumeMoveRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse>
+
+        /// Handle the "StartFailover" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a volume's standby its data. Needs feature level 10.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartFailoverRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartFailoverResponse` messages.
+        func startFailover(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartFailoverRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartFailoverResponse>
 
         /// Handle the "StartRestore" method.
         ///
@@ -3175,6 +3207,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>
 
+        /// Handle the "StartFailover" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a volume's standby its data. Needs feature level 10.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartFailoverResponse` message.
+        func startFailover(
+            request: GRPCCore.ServerRequest<Warren_V1_StartFailoverRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartFailoverResponse>
+
         /// Handle the "StartRestore" method.
         ///
         /// > Source IDL Documentation:
@@ -4640,6 +4690,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_StartVolumeMoveResponse
 
+        /// Handle the "StartFailover" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a volume's standby its data. Needs feature level 10.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartFailoverRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartFailoverResponse` to respond with.
+        func startFailover(
+            request: Warren_V1_StartFailoverRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartFailoverResponse
+
         /// Handle the "StartRestore" method.
         ///
         /// > Source IDL Documentation:
@@ -5987,6 +6055,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartFailover.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartFailoverRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartFailoverResponse>(),
+            handler: { request, context in
+                try await self.startFailover(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.StartRestore.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartRestoreRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartRestoreResponse>(),
@@ -6976,6 +7055,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartVolumeMoveResponse> {
         let response = try await self.startVolumeMove(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func startFailover(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartFailoverRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartFailoverResponse> {
+        let response = try await self.startFailover(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -8023,6 +8113,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse> {
         return GRPCCore.ServerResponse<Warren_V1_StartVolumeMoveResponse>(
             message: try await self.startVolumeMove(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func startFailover(
+        request: GRPCCore.ServerRequest<Warren_V1_StartFailoverRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartFailoverResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartFailoverResponse>(
+            message: try await self.startFailover(
                 request: request.message,
                 context: context
             ),
@@ -9466,6 +9569,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartVolumeMoveResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartVolumeMoveResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartFailover" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a volume's standby its data. Needs feature level 10.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartFailoverRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartFailoverResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startFailover<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartFailoverRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartFailoverRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartFailoverResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartFailoverResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "StartRestore" method.
@@ -11638,6 +11764,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.StartVolumeMove.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartFailover" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a volume's standby its data. Needs feature level 10.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartFailoverRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartFailoverResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startFailover<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartFailoverRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartFailoverRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartFailoverResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartFailoverResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartFailover.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -14419,6 +14579,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "StartFailover" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Makes a volume's standby its data. Needs feature level 10.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartFailoverRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startFailover<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartFailoverRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartFailoverResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startFailover(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartFailoverRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartFailoverResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "StartRestore" method.
     ///
     /// > Source IDL Documentation:
@@ -16939,6 +17128,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.startVolumeMove(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartFailover" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Makes a volume's standby its data. Needs feature level 10.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startFailover<Result>(
+        _ message: Warren_V1_StartFailoverRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartFailoverResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartFailoverRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startFailover(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -1245,6 +1245,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
 
   /// needs feature level 9
   case restoreBackup // = 6
+
+  /// needs feature level 10
+  case failOver // = 7
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1260,6 +1263,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case 4: self = .deleteStack
     case 5: self = .pruneStack
     case 6: self = .restoreBackup
+    case 7: self = .failOver
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1273,6 +1277,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case .deleteStack: return 4
     case .pruneStack: return 5
     case .restoreBackup: return 6
+    case .failOver: return 7
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1286,6 +1291,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     .deleteStack,
     .pruneStack,
     .restoreBackup,
+    .failOver,
   ]
 
 }
@@ -6087,6 +6093,16 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
     set {_uniqueStorage()._switchedPaths = newValue}
   }
 
+  /// Of failovers.
+  package var failover: Warren_V1_Failover {
+    get {_storage._failover ?? Warren_V1_Failover()}
+    set {_uniqueStorage()._failover = newValue}
+  }
+  /// Returns true if `failover` has been explicitly set.
+  package var hasFailover: Bool {_storage._failover != nil}
+  /// Clears the value of `failover`. Subsequent reads from it will return its default value.
+  package mutating func clearFailover() {_uniqueStorage()._failover = nil}
+
   /// being written
   package var copies: [Warren_V1_DataLocation] {
     get {_storage._copies}
@@ -6120,6 +6136,35 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_Failover: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var groupID: String = String()
+
+  /// of the standby group, before the failover
+  package var epoch: UInt64 = 0
+
+  /// later writes may be lost; absent for a switchover, which loses none
+  package var dataTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_dataTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_dataTime = newValue}
+  }
+  /// Returns true if `dataTime` has been explicitly set.
+  package var hasDataTime: Bool {self._dataTime != nil}
+  /// Clears the value of `dataTime`. Subsequent reads from it will return its default value.
+  package mutating func clearDataTime() {self._dataTime = nil}
+
+  package var automatic: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_Restore: Sendable {
@@ -7690,6 +7735,88 @@ package nonisolated struct Warren_V1_StartVolumeMoveResponse: Sendable {
   package init() {}
 
   fileprivate var _operation: Warren_V1_Operation? = nil
+}
+
+package nonisolated struct Warren_V1_StartFailoverRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of a volume, or its name
+  package var id: String = String()
+
+  package var dryRun: Bool = false
+
+  /// from a dry run; without it, only a switchover is started
+  package var failover: Warren_V1_Failover {
+    get {_failover ?? Warren_V1_Failover()}
+    set {_failover = newValue}
+  }
+  /// Returns true if `failover` has been explicitly set.
+  package var hasFailover: Bool {self._failover != nil}
+  /// Clears the value of `failover`. Subsequent reads from it will return its default value.
+  package mutating func clearFailover() {self._failover = nil}
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _failover: Warren_V1_Failover? = nil
+}
+
+package nonisolated struct Warren_V1_StartFailoverResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of a dry run: only if one is under way
+  package var operation: Warren_V1_Operation {
+    get {_operation ?? Warren_V1_Operation()}
+    set {_operation = newValue}
+  }
+  /// Returns true if `operation` has been explicitly set.
+  package var hasOperation: Bool {self._operation != nil}
+  /// Clears the value of `operation`. Subsequent reads from it will return its default value.
+  package mutating func clearOperation() {self._operation = nil}
+
+  package var failover: Warren_V1_Failover {
+    get {_failover ?? Warren_V1_Failover()}
+    set {_failover = newValue}
+  }
+  /// Returns true if `failover` has been explicitly set.
+  package var hasFailover: Bool {self._failover != nil}
+  /// Clears the value of `failover`. Subsequent reads from it will return its default value.
+  package mutating func clearFailover() {self._failover = nil}
+
+  /// all that fail over together
+  package var volumes: [String] = []
+
+  package var fromNodeID: String = String()
+
+  package var toNodeID: String = String()
+
+  /// of the standby; absent for a switchover
+  package var age: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_age ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_age = newValue}
+  }
+  /// Returns true if `age` has been explicitly set.
+  package var hasAge: Bool {self._age != nil}
+  /// Clears the value of `age`. Subsequent reads from it will return its default value.
+  package mutating func clearAge() {self._age = nil}
+
+  /// the old writer stops by itself if its node is only cut off
+  package var fenced: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _operation: Warren_V1_Operation? = nil
+  fileprivate var _failover: Warren_V1_Failover? = nil
+  fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_StartRestoreRequest: Sendable {
@@ -11339,7 +11466,7 @@ nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0")
 }
 
 nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
@@ -18118,7 +18245,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{2}h\u{1}failover\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -18142,6 +18269,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _restore: Warren_V1_Restore? = nil
     var _stagedPaths: [Warren_V1_DataLocation] = []
     var _switchedPaths: [Warren_V1_DataLocation] = []
+    var _failover: Warren_V1_Failover? = nil
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -18178,6 +18306,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _restore = source._restore
       _stagedPaths = source._stagedPaths
       _switchedPaths = source._switchedPaths
+      _failover = source._failover
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -18227,6 +18356,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._stagedPaths) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._switchedPaths) }()
+        case 130: try { try decoder.decodeSingularMessageField(value: &_storage._failover) }()
         default: break
         }
       }
@@ -18317,6 +18447,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._switchedPaths.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._switchedPaths, fieldNumber: 26)
       }
+      try { if let v = _storage._failover {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -18347,6 +18480,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._restore != rhs_storage._restore {return false}
         if _storage._stagedPaths != rhs_storage._stagedPaths {return false}
         if _storage._switchedPaths != rhs_storage._switchedPaths {return false}
+        if _storage._failover != rhs_storage._failover {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}
@@ -18356,6 +18490,55 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Failover"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.groupID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.groupID.isEmpty {
+      try visitor.visitSingularStringField(value: self.groupID, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    try { if let v = self._dataTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.automatic != false {
+      try visitor.visitSingularBoolField(value: self.automatic, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Failover, rhs: Warren_V1_Failover) -> Bool {
+    if lhs.groupID != rhs.groupID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs._dataTime != rhs._dataTime {return false}
+    if lhs.automatic != rhs.automatic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -21130,6 +21313,119 @@ nonisolated extension Warren_V1_StartVolumeMoveResponse: SwiftProtobuf.Message, 
 
   package static func ==(lhs: Warren_V1_StartVolumeMoveResponse, rhs: Warren_V1_StartVolumeMoveResponse) -> Bool {
     if lhs._operation != rhs._operation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartFailoverRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}dry_run\0\u{1}failover\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._failover) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
+    }
+    try { if let v = self._failover {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartFailoverRequest, rhs: Warren_V1_StartFailoverRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs._failover != rhs._failover {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartFailoverResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}failover\0\u{1}volumes\0\u{3}from_node_id\0\u{3}to_node_id\0\u{1}age\0\u{1}fenced\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._operation) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._failover) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.fromNodeID) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.toNodeID) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._age) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.fenced) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._operation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._failover {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 3)
+    }
+    if !self.fromNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.fromNodeID, fieldNumber: 4)
+    }
+    if !self.toNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.toNodeID, fieldNumber: 5)
+    }
+    try { if let v = self._age {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    if self.fenced != false {
+      try visitor.visitSingularBoolField(value: self.fenced, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartFailoverResponse, rhs: Warren_V1_StartFailoverResponse) -> Bool {
+    if lhs._operation != rhs._operation {return false}
+    if lhs._failover != rhs._failover {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.fromNodeID != rhs.fromNodeID {return false}
+    if lhs.toNodeID != rhs.toNodeID {return false}
+    if lhs._age != rhs._age {return false}
+    if lhs.fenced != rhs.fenced {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

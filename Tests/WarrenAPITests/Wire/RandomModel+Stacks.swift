@@ -5,10 +5,11 @@ extension RandomModel {
   static let findingKinds: [Finding.Kind] = [
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
-    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .portYielded,
+    .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
+    .standby, .portYielded, .notPublished,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
-    .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup,
+    .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,
   ]
   static let operationStates: [ClusterOperation.State] = [.running, .cancelling, .succeeded, .failed, .cancelled]
   static let operationSteps: [ClusterOperation.Step] = [.waiting, .stopping, .copying, .cleaningUp]
@@ -92,6 +93,9 @@ extension RandomModel {
     value.deletesVolumes = bool()
     value.skipsTrash = bool()
     value.restore = optional { $0.restoreRequest() }
+    value.failover = optional { FailoverRequest(group: $0.text(), epoch: $0.uint64()) }
+    value.failover?.dataTime = pick([nil, .epoch, Timestamp(seconds: 7)])
+    value.failover?.isAutomatic = bool()
     value.stagedPaths = list { $0.dataLocation() }
     value.switchedPaths = list { $0.dataLocation() }
     value.copies = list { $0.dataLocation() }
