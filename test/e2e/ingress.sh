@@ -1,0 +1,88 @@
+# shellcheck shell=bash disable=SC2154
+# The ingress with the real Traefik, and Pebble and a DNS server on one of the test's hosts.
+# Needs fleet.sh, probes.sh and programs.sh.
+#
+#   load_traefik h1 h2             under the name of the default image
+#   acme_up ca h1 [LIFETIME]       on the host ca, where every name resolves to h1
+#   enable_ingress [OPTIONS...]
+#   fetch ca h2 app.example.com [PATH [CURL-OPTIONS...]]
+
+# address_of HOST: an address is printed as it is.
+address_of() { cat "$FLEET/$FABRIC-$1/address" 2>/dev/null || echo "$1"; }
+
+# Prints the path of the image, which is built once.
+traefik_image() (
+  set -e
+  name=$(sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/ClusterModel/Ingress/IngressProxy.swift")
+  traefik=$(program traefik3)
+  image=$(realpath -m "$E2E/../../.build/programs/${name/:/-}.tar")
+  exec 9>"$image.lock"
+  flock 9
+  if [ ! -f "$image" ]; then
+    # conda-forge's builds name the dynamic loader, although they link no library.
+    ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t "${traefik%/*}"
+    "$E2E/../../scripts/oci-image.sh" "${traefik%/*}" "$image.new" "$name" '{"Entrypoint":["/traefik"]}' >&2
+    mv "$image.new" "$image"
+  fi
+  echo "$image"
+)
+
+load_traefik() {
+  local node image
+  image=$(traefik_image) || return 1
+  for node in "$@"; do api image load "$image" --node "$node" --timeout 5m || return 1; done
+}
+
+# acme_up HOST TARGET [SECONDS]: Pebble logs to $log/pebble.log, and issues certificates of that lifetime.
+# The DNS server is $ACME_DNS. Both end with their host.
+acme_up() {
+  local address pebble
+  address=$(address_of "$1")
+  pebble=$(program pebble) || return 1
+  ACME_HOST=$1
+  ACME_SERVER=https://$address:14000/dir
+  ACME_DNS=$address:53
+  openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext "subjectAltName=IP:$address" \
+    -keyout "$MACHINE/pebble.key" -out "$MACHINE/pebble.crt" 2>/dev/null
+  jq -n --arg at "$MACHINE/pebble" --argjson lifetime "${3:-7776000}" '{pebble: {listenAddress: ":14000",
+    managementListenAddress: ":15000", certificate: "\($at).crt", privateKey: "\($at).key", httpPort: 80, tlsPort: 443,
+    certificateValidityPeriod: $lifetime}}' >"$MACHINE/pebble.json"
+  on "$1" "$pebble-challtestsrv" -dns01 "$ACME_DNS" -management "$address:8055" -http01 '' -https01 '' -tlsalpn01 '' \
+    -defaultIPv4 "$(address_of "$2")" -defaultIPv6 '' >"$log/dns.log" 2>&1 &
+  disown
+  on "$1" env PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 "$pebble" \
+    -config "$MACHINE/pebble.json" -dnsserver "$ACME_DNS" >"$log/pebble.log" 2>&1 &
+  disown
+  eventually 60 on "$1" curl -fsS --cacert "$MACHINE/pebble.crt" "https://$address:15000/roots/0" -o "$MACHINE/root.pem"
+}
+
+# dns_control PATH JSON: a call of the DNS server's management API.
+dns_control() { on "$ACME_HOST" curl -fsS -d "$2" "http://$(address_of "$ACME_HOST"):8055/$1"; }
+
+# dns_points NAME TARGET
+dns_points() {
+  dns_control clear-a "{\"host\": \"$1\"}" &&
+    dns_control add-a "{\"host\": \"$1\", \"addresses\": [\"$(address_of "$2")\"]}"
+}
+
+# The number of certificates that Pebble has issued.
+issued() { grep -c 'Issued certificate' "$log/pebble.log" || true; }
+
+enable_ingress() {
+  api ingress enable --email admin@example.com --acme-server "${ACME_SERVER:?call acme_up first}" \
+    --acme-ca "$MACHINE/pebble.crt" "$@"
+}
+
+# fetch FROM TARGET NAME [PATH [CURL-OPTIONS...]]: over HTTPS, trusting only Pebble.
+fetch() {
+  on "$1" curl -fsS -m 15 --cacert "$MACHINE/root.pem" --resolve "$3:443:$(address_of "$2")" \
+    "https://$3${4:-/cgi-bin/whoami}" "${@:5}"
+}
+
+# proxy_is_healthy FROM TARGET
+proxy_is_healthy() { equal "$(on "$1" curl -fsS -m 5 "http://$(address_of "$2")/.well-known/warren/health")" OK; }
+
+# ingress_host NAME FILTER: the jq filter holds for that row of `ingress list`.
+ingress_host() {
+  api ingress list -o json | tee /dev/stderr | jq -e --arg name "$1" "any(.[]; .name == \$name and ($2))" >/dev/null
+}
