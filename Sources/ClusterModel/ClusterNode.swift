@@ -69,6 +69,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var underlay: Underlay?
   /// The ports that it can yield to tasks.
   package var ownPorts: [OwnPort] = []
+  /// Nil unless it has a plan for the floating address.
+  package var floatingAddress: AddressStatus?
   package var unknown = UnknownFields()
 
   package init(

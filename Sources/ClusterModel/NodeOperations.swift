@@ -25,6 +25,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   /// Tries the second ports of other nodes. A probe of the node's own mesh port makes it answer there for a while.
   /// - Returns: those that it does not reach.
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe]
+  /// Looks for the address on the node's LANs, which takes up to three seconds.
+  func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe
   /// Of the machine, and of each running task.
   func usage() async throws -> [ResourceUsage]
 }

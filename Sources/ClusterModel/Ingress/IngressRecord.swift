@@ -4,12 +4,14 @@ package enum IngressRecord: Hashable, Sendable, Identifiable {
   case certificate(ProxyCertificate)
   /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
   case account(thumbprint: String)
+  case address(AddressPlan)
 
   package var id: String {
     switch self {
     case .route(let route): "route/\(route.id)"
     case .certificate(let certificate): "certificate/\(certificate.id)"
     case .account: "account"
+    case .address: "address"
     }
   }
 }

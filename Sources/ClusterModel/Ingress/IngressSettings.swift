@@ -11,6 +11,7 @@ package struct IngressSettings: Hashable, Sendable {
   /// The proxy's image and constraints at the last `enable`. Its service may have been updated since.
   package var image = IngressProxy.defaultImage
   package var constraints: [String] = []
+  package var address: FloatingAddress?
   package var unknown = UnknownFields()
 
   package init(email: String) { self.email = email }

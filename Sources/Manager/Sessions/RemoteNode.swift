@@ -86,6 +86,14 @@ struct RemoteNode: NodeOperations {
     throw ConnectedWorkers.lost(node)
   }
 
+  func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe {
+    let outputs = try await workers.begin(.probeAddress(ip.rawValue), on: node)
+    while let output = try await outputs.next() {
+      if case .addressProbe(let answer) = output { return AddressProbe(wire: answer) }
+    }
+    throw ConnectedWorkers.lost(node)
+  }
+
   func usage() async throws -> [ResourceUsage] {
     let outputs = try await workers.begin(.listUsage(.init()), on: node)
     while let output = try await outputs.next() {

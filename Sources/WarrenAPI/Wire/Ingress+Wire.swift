@@ -9,6 +9,7 @@ extension IngressSettings {
     acmeCA = wire.acmeCa
     image = wire.image
     constraints = wire.constraints
+    address = FloatingAddress(wire: wire.address)
     unknown = UnknownFields(of: wire)
   }
 
@@ -19,6 +20,7 @@ extension IngressSettings {
     message.acmeCa = acmeCA
     message.image = image
     message.constraints = constraints
+    if let address { message.address = address.wire }
     message.restore(unknown)
     return message
   }
@@ -53,6 +55,9 @@ extension IngressRecord {
     case .certificate(let message):
       self = .certificate(ProxyCertificate(id: message.id, chain: message.chain, key: message.key))
     case .accountThumbprint(let thumbprint): self = .account(thumbprint: thumbprint)
+    case .address(let message):
+      guard let plan = AddressPlan(wire: message) else { return nil }
+      self = .address(plan)
     case nil: return nil
     }
   }
@@ -71,6 +76,7 @@ extension IngressRecord {
       message.certificate.chain = certificate.chain
       message.certificate.key = certificate.key
     case .account(let thumbprint): message.accountThumbprint = thumbprint
+    case .address(let plan): message.address = plan.wire
     }
     return message
   }

@@ -9,6 +9,7 @@ extension NodeDescription {
     featureLevel = FeatureLevel(rawValue: wire.featureLevel)
     if wire.hasUnderlay { underlay = Underlay(wire: wire.underlay) }
     ownPorts = wire.ownPorts.compactMap { try? OwnPort(wire: $0) }
+    if wire.hasFloatingAddress { floatingAddress = AddressStatus(wire: wire.floatingAddress) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -24,6 +25,7 @@ extension NodeDescription {
     message.featureLevel = featureLevel.rawValue
     if let underlay { message.underlay = underlay.wire }
     message.ownPorts = ownPorts.map(\.wire)
+    if let floatingAddress { message.floatingAddress = floatingAddress.wire }
     message.restore(unknown)
     return message
   }

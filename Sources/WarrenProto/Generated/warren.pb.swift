@@ -1584,6 +1584,60 @@ package nonisolated enum Warren_V1_LogStream: SwiftProtobuf.Enum, Swift.CaseIter
 
 }
 
+package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case holding // = 1
+  case backup // = 2
+  case proxyNotReady // = 3
+  case otherNetwork // = 4
+  case keepalivedMissing // = 5
+  case failed // = 6
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .holding
+    case 2: self = .backup
+    case 3: self = .proxyNotReady
+    case 4: self = .otherNetwork
+    case 5: self = .keepalivedMissing
+    case 6: self = .failed
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .holding: return 1
+    case .backup: return 2
+    case .proxyNotReady: return 3
+    case .otherNetwork: return 4
+    case .keepalivedMissing: return 5
+    case .failed: return 6
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_AddressState] = [
+    .unspecified,
+    .holding,
+    .backup,
+    .proxyNotReady,
+    .otherNetwork,
+    .keepalivedMissing,
+    .failed,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_SyncRule: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -2140,53 +2194,85 @@ package nonisolated struct Warren_V1_Node: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Warren_V1_NodeDescription: Sendable {
+package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var hostname: String = String()
+  package var hostname: String {
+    get {_storage._hostname}
+    set {_uniqueStorage()._hostname = newValue}
+  }
 
-  package var os: String = String()
+  package var os: String {
+    get {_storage._os}
+    set {_uniqueStorage()._os = newValue}
+  }
 
-  package var architecture: String = String()
+  package var architecture: String {
+    get {_storage._architecture}
+    set {_uniqueStorage()._architecture = newValue}
+  }
 
   package var resources: Warren_V1_Resources {
-    get {_resources ?? Warren_V1_Resources()}
-    set {_resources = newValue}
+    get {_storage._resources ?? Warren_V1_Resources()}
+    set {_uniqueStorage()._resources = newValue}
   }
   /// Returns true if `resources` has been explicitly set.
-  package var hasResources: Bool {self._resources != nil}
+  package var hasResources: Bool {_storage._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
-  package mutating func clearResources() {self._resources = nil}
+  package mutating func clearResources() {_uniqueStorage()._resources = nil}
 
   /// "containerd 1.6.20"
-  package var runtimeVersion: String = String()
+  package var runtimeVersion: String {
+    get {_storage._runtimeVersion}
+    set {_uniqueStorage()._runtimeVersion = newValue}
+  }
 
-  package var warrenVersion: String = String()
+  package var warrenVersion: String {
+    get {_storage._warrenVersion}
+    set {_uniqueStorage()._warrenVersion = newValue}
+  }
 
-  package var kernel: String = String()
+  package var kernel: String {
+    get {_storage._kernel}
+    set {_uniqueStorage()._kernel = newValue}
+  }
 
   /// 0 for a version that reports none
-  package var featureLevel: UInt32 = 0
+  package var featureLevel: UInt32 {
+    get {_storage._featureLevel}
+    set {_uniqueStorage()._featureLevel = newValue}
+  }
 
   package var underlay: Warren_V1_Underlay {
-    get {_underlay ?? Warren_V1_Underlay()}
-    set {_underlay = newValue}
+    get {_storage._underlay ?? Warren_V1_Underlay()}
+    set {_uniqueStorage()._underlay = newValue}
   }
   /// Returns true if `underlay` has been explicitly set.
-  package var hasUnderlay: Bool {self._underlay != nil}
+  package var hasUnderlay: Bool {_storage._underlay != nil}
   /// Clears the value of `underlay`. Subsequent reads from it will return its default value.
-  package mutating func clearUnderlay() {self._underlay = nil}
+  package mutating func clearUnderlay() {_uniqueStorage()._underlay = nil}
 
-  package var ownPorts: [Warren_V1_OwnPort] = []
+  package var ownPorts: [Warren_V1_OwnPort] {
+    get {_storage._ownPorts}
+    set {_uniqueStorage()._ownPorts = newValue}
+  }
+
+  package var floatingAddress: Warren_V1_AddressStatus {
+    get {_storage._floatingAddress ?? Warren_V1_AddressStatus()}
+    set {_uniqueStorage()._floatingAddress = newValue}
+  }
+  /// Returns true if `floatingAddress` has been explicitly set.
+  package var hasFloatingAddress: Bool {_storage._floatingAddress != nil}
+  /// Clears the value of `floatingAddress`. Subsequent reads from it will return its default value.
+  package mutating func clearFloatingAddress() {_uniqueStorage()._floatingAddress = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _resources: Warren_V1_Resources? = nil
-  fileprivate var _underlay: Warren_V1_Underlay? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A port of Warren that the node yields to a task that publishes it.
@@ -9359,6 +9445,50 @@ package nonisolated struct Warren_V1_IngressSettings: Sendable {
 
   package var constraints: [String] = []
 
+  package var address: Warren_V1_FloatingAddress {
+    get {_address ?? Warren_V1_FloatingAddress()}
+    set {_address = newValue}
+  }
+  /// Returns true if `address` has been explicitly set.
+  package var hasAddress: Bool {self._address != nil}
+  /// Clears the value of `address`. Subsequent reads from it will return its default value.
+  package mutating func clearAddress() {self._address = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _address: Warren_V1_FloatingAddress? = nil
+}
+
+package nonisolated struct Warren_V1_FloatingAddress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var ip: String = String()
+
+  /// of its LAN
+  package var subnet: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// A node's part in the floating address.
+package nonisolated struct Warren_V1_AddressStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var ip: String = String()
+
+  package var state: Warren_V1_AddressState = .unspecified
+
+  /// why it has failed
+  package var detail: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9460,6 +9590,16 @@ package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
 
   package var clearConstraints_p: Bool = false
 
+  /// the floating address; empty removes it
+  package var address: String {
+    get {_address ?? String()}
+    set {_address = newValue}
+  }
+  /// Returns true if `address` has been explicitly set.
+  package var hasAddress: Bool {self._address != nil}
+  /// Clears the value of `address`. Subsequent reads from it will return its default value.
+  package mutating func clearAddress() {self._address = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -9468,6 +9608,7 @@ package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
   fileprivate var _acmeServer: String? = nil
   fileprivate var _acmeCa: String? = nil
   fileprivate var _image: String? = nil
+  fileprivate var _address: String? = nil
 }
 
 package nonisolated struct Warren_V1_EnableIngressResponse: Sendable {
@@ -9494,6 +9635,8 @@ package nonisolated struct Warren_V1_EnableIngressResponse: Sendable {
   package mutating func clearProxy() {self._proxy = nil}
 
   package var findings: [Warren_V1_Finding] = []
+
+  package var addressWarnings: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9591,6 +9734,12 @@ package nonisolated struct Warren_V1_GetIngressResponse: Sendable {
   package var hosts: [Warren_V1_IngressHost] = []
 
   package var nextPageToken: String = String()
+
+  /// nodes that hold the floating address; normally one
+  package var addressHolders: [String] = []
+
+  /// nodes that are ready to take it
+  package var addressBackups: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -11489,6 +11638,10 @@ nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LOG_STREAM_UNSPECIFIED\0\u{1}LOG_STREAM_STDOUT\0\u{1}LOG_STREAM_STDERR\0")
 }
 
+nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ADDRESS_STATE_UNSPECIFIED\0\u{1}ADDRESS_STATE_HOLDING\0\u{1}ADDRESS_STATE_BACKUP\0\u{1}ADDRESS_STATE_PROXY_NOT_READY\0\u{1}ADDRESS_STATE_OTHER_NETWORK\0\u{1}ADDRESS_STATE_KEEPALIVED_MISSING\0\u{1}ADDRESS_STATE_FAILED\0")
+}
+
 nonisolated extension Warren_V1_SyncRule: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SYNC_RULE_UNSPECIFIED\0\u{1}SYNC_RULE_MERGE\0\u{1}SYNC_RULE_OVERWRITE\0\u{1}SYNC_RULE_SKIP\0")
 }
@@ -12140,78 +12293,139 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{4}V\u{2}floating_address\0")
+
+  fileprivate class _StorageClass {
+    var _hostname: String = String()
+    var _os: String = String()
+    var _architecture: String = String()
+    var _resources: Warren_V1_Resources? = nil
+    var _runtimeVersion: String = String()
+    var _warrenVersion: String = String()
+    var _kernel: String = String()
+    var _featureLevel: UInt32 = 0
+    var _underlay: Warren_V1_Underlay? = nil
+    var _ownPorts: [Warren_V1_OwnPort] = []
+    var _floatingAddress: Warren_V1_AddressStatus? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _hostname = source._hostname
+      _os = source._os
+      _architecture = source._architecture
+      _resources = source._resources
+      _runtimeVersion = source._runtimeVersion
+      _warrenVersion = source._warrenVersion
+      _kernel = source._kernel
+      _featureLevel = source._featureLevel
+      _underlay = source._underlay
+      _ownPorts = source._ownPorts
+      _floatingAddress = source._floatingAddress
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.hostname) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.os) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.architecture) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.runtimeVersion) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.warrenVersion) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.kernel) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._underlay) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.ownPorts) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._hostname) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._os) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._architecture) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._runtimeVersion) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._warrenVersion) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._kernel) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._featureLevel) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._underlay) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._ownPorts) }()
+        case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.hostname.isEmpty {
-      try visitor.visitSingularStringField(value: self.hostname, fieldNumber: 1)
-    }
-    if !self.os.isEmpty {
-      try visitor.visitSingularStringField(value: self.os, fieldNumber: 2)
-    }
-    if !self.architecture.isEmpty {
-      try visitor.visitSingularStringField(value: self.architecture, fieldNumber: 3)
-    }
-    try { if let v = self._resources {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if !self.runtimeVersion.isEmpty {
-      try visitor.visitSingularStringField(value: self.runtimeVersion, fieldNumber: 5)
-    }
-    if !self.warrenVersion.isEmpty {
-      try visitor.visitSingularStringField(value: self.warrenVersion, fieldNumber: 6)
-    }
-    if !self.kernel.isEmpty {
-      try visitor.visitSingularStringField(value: self.kernel, fieldNumber: 7)
-    }
-    if self.featureLevel != 0 {
-      try visitor.visitSingularUInt32Field(value: self.featureLevel, fieldNumber: 8)
-    }
-    try { if let v = self._underlay {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    if !self.ownPorts.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.ownPorts, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._hostname.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._hostname, fieldNumber: 1)
+      }
+      if !_storage._os.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._os, fieldNumber: 2)
+      }
+      if !_storage._architecture.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._architecture, fieldNumber: 3)
+      }
+      try { if let v = _storage._resources {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._runtimeVersion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._runtimeVersion, fieldNumber: 5)
+      }
+      if !_storage._warrenVersion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._warrenVersion, fieldNumber: 6)
+      }
+      if !_storage._kernel.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._kernel, fieldNumber: 7)
+      }
+      if _storage._featureLevel != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._featureLevel, fieldNumber: 8)
+      }
+      try { if let v = _storage._underlay {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if !_storage._ownPorts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ownPorts, fieldNumber: 10)
+      }
+      try { if let v = _storage._floatingAddress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_NodeDescription, rhs: Warren_V1_NodeDescription) -> Bool {
-    if lhs.hostname != rhs.hostname {return false}
-    if lhs.os != rhs.os {return false}
-    if lhs.architecture != rhs.architecture {return false}
-    if lhs._resources != rhs._resources {return false}
-    if lhs.runtimeVersion != rhs.runtimeVersion {return false}
-    if lhs.warrenVersion != rhs.warrenVersion {return false}
-    if lhs.kernel != rhs.kernel {return false}
-    if lhs.featureLevel != rhs.featureLevel {return false}
-    if lhs._underlay != rhs._underlay {return false}
-    if lhs.ownPorts != rhs.ownPorts {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._hostname != rhs_storage._hostname {return false}
+        if _storage._os != rhs_storage._os {return false}
+        if _storage._architecture != rhs_storage._architecture {return false}
+        if _storage._resources != rhs_storage._resources {return false}
+        if _storage._runtimeVersion != rhs_storage._runtimeVersion {return false}
+        if _storage._warrenVersion != rhs_storage._warrenVersion {return false}
+        if _storage._kernel != rhs_storage._kernel {return false}
+        if _storage._featureLevel != rhs_storage._featureLevel {return false}
+        if _storage._underlay != rhs_storage._underlay {return false}
+        if _storage._ownPorts != rhs_storage._ownPorts {return false}
+        if _storage._floatingAddress != rhs_storage._floatingAddress {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24141,7 +24355,7 @@ nonisolated extension Warren_V1_ListSecretsResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{2}[\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24154,12 +24368,17 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularStringField(value: &self.acmeCa) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.image) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
+      case 160: try { try decoder.decodeSingularMessageField(value: &self._address) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.email.isEmpty {
       try visitor.visitSingularStringField(value: self.email, fieldNumber: 1)
     }
@@ -24175,6 +24394,9 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if !self.constraints.isEmpty {
       try visitor.visitRepeatedStringField(value: self.constraints, fieldNumber: 5)
     }
+    try { if let v = self._address {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24184,6 +24406,82 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if lhs.acmeCa != rhs.acmeCa {return false}
     if lhs.image != rhs.image {return false}
     if lhs.constraints != rhs.constraints {return false}
+    if lhs._address != rhs._address {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FloatingAddress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FloatingAddress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ip\0\u{1}subnet\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.ip) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.subnet) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ip.isEmpty {
+      try visitor.visitSingularStringField(value: self.ip, fieldNumber: 1)
+    }
+    if !self.subnet.isEmpty {
+      try visitor.visitSingularStringField(value: self.subnet, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FloatingAddress, rhs: Warren_V1_FloatingAddress) -> Bool {
+    if lhs.ip != rhs.ip {return false}
+    if lhs.subnet != rhs.subnet {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddressStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddressStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ip\0\u{1}state\0\u{1}detail\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.ip) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.detail) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ip.isEmpty {
+      try visitor.visitSingularStringField(value: self.ip, fieldNumber: 1)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    if !self.detail.isEmpty {
+      try visitor.visitSingularStringField(value: self.detail, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddressStatus, rhs: Warren_V1_AddressStatus) -> Bool {
+    if lhs.ip != rhs.ip {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.detail != rhs.detail {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24285,7 +24583,7 @@ nonisolated extension Warren_V1_IngressHost: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EnableIngressRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0\u{2}Z\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24299,6 +24597,7 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
       case 4: try { try decoder.decodeSingularStringField(value: &self._image) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.clearConstraints_p) }()
+      case 160: try { try decoder.decodeSingularStringField(value: &self._address) }()
       default: break
       }
     }
@@ -24327,6 +24626,9 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if self.clearConstraints_p != false {
       try visitor.visitSingularBoolField(value: self.clearConstraints_p, fieldNumber: 6)
     }
+    try { if let v = self._address {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 160)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24337,6 +24639,7 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if lhs._image != rhs._image {return false}
     if lhs.constraints != rhs.constraints {return false}
     if lhs.clearConstraints_p != rhs.clearConstraints_p {return false}
+    if lhs._address != rhs._address {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24344,7 +24647,7 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_EnableIngressResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EnableIngressResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{1}findings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{1}findings\0\u{4}]\u{2}address_warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24355,6 +24658,7 @@ nonisolated extension Warren_V1_EnableIngressResponse: SwiftProtobuf.Message, Sw
       case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._proxy) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      case 160: try { try decoder.decodeRepeatedStringField(value: &self.addressWarnings) }()
       default: break
       }
     }
@@ -24374,6 +24678,9 @@ nonisolated extension Warren_V1_EnableIngressResponse: SwiftProtobuf.Message, Sw
     if !self.findings.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 3)
     }
+    if !self.addressWarnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.addressWarnings, fieldNumber: 160)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24381,6 +24688,7 @@ nonisolated extension Warren_V1_EnableIngressResponse: SwiftProtobuf.Message, Sw
     if lhs._settings != rhs._settings {return false}
     if lhs._proxy != rhs._proxy {return false}
     if lhs.findings != rhs.findings {return false}
+    if lhs.addressWarnings != rhs.addressWarnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24486,7 +24794,7 @@ nonisolated extension Warren_V1_GetIngressRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_GetIngressResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetIngressResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{3}compose_file\0\u{1}problems\0\u{1}hosts\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}proxy\0\u{3}compose_file\0\u{1}problems\0\u{1}hosts\0\u{3}next_page_token\0\u{4}Z\u{2}address_holders\0\u{3}address_backups\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24500,6 +24808,8 @@ nonisolated extension Warren_V1_GetIngressResponse: SwiftProtobuf.Message, Swift
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.problems) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.hosts) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 160: try { try decoder.decodeRepeatedStringField(value: &self.addressHolders) }()
+      case 161: try { try decoder.decodeRepeatedStringField(value: &self.addressBackups) }()
       default: break
       }
     }
@@ -24528,6 +24838,12 @@ nonisolated extension Warren_V1_GetIngressResponse: SwiftProtobuf.Message, Swift
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 6)
     }
+    if !self.addressHolders.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.addressHolders, fieldNumber: 160)
+    }
+    if !self.addressBackups.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.addressBackups, fieldNumber: 161)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24538,6 +24854,8 @@ nonisolated extension Warren_V1_GetIngressResponse: SwiftProtobuf.Message, Swift
     if lhs.problems != rhs.problems {return false}
     if lhs.hosts != rhs.hosts {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.addressHolders != rhs.addressHolders {return false}
+    if lhs.addressBackups != rhs.addressBackups {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

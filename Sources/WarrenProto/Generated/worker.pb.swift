@@ -465,14 +465,62 @@ package nonisolated struct Warren_V1_IngressRecord: Sendable {
     set {record = .accountThumbprint(newValue)}
   }
 
+  package var address: Warren_V1_AddressPlan {
+    get {
+      if case .address(let v)? = record {return v}
+      return Warren_V1_AddressPlan()
+    }
+    set {record = .address(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Record: Equatable, Sendable {
     case route(Warren_V1_IngressRoute)
     case certificate(Warren_V1_ProxyCertificate)
     case accountThumbprint(String)
+    case address(Warren_V1_AddressPlan)
 
   }
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_AddressPlan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var ip: String = String()
+
+  /// the other nodes' addresses on that LAN
+  package var peers: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_AddressProbe: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the node's LAN that contains the address; empty = none
+  package var subnet: String = String()
+
+  /// the MAC address that answers ARP for it
+  package var answeredBy: String = String()
+
+  /// one of the node's own addresses
+  package var local: Bool = false
+
+  /// as this cluster's floating address
+  package var held: Bool = false
+
+  package var keepalivedInstalled: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -1070,6 +1118,15 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .probePorts(newValue)}
   }
 
+  /// an IPv4 address; needs feature level 10
+  package var probeAddress: UInt32 {
+    get {
+      if case .probeAddress(let v)? = request {return v}
+      return 0
+    }
+    set {request = .probeAddress(newValue)}
+  }
+
   /// These need feature level 9.
   package var probeRepository: Warren_V1_BackupAccess {
     get {
@@ -1187,6 +1244,8 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case setSyncBase(Warren_V1_FileSync)
     /// needs feature level 7
     case probePorts(Warren_V1_PortProbes)
+    /// an IPv4 address; needs feature level 10
+    case probeAddress(UInt32)
     /// These need feature level 9.
     case probeRepository(Warren_V1_BackupAccess)
     case runBackup(Warren_V1_BackupPlan)
@@ -1677,6 +1736,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .unreached(newValue)}
   }
 
+  package var addressProbe: Warren_V1_AddressProbe {
+    get {
+      if case .addressProbe(let v)? = output {return v}
+      return Warren_V1_AddressProbe()
+    }
+    set {output = .addressProbe(newValue)}
+  }
+
   package var processes: Warren_V1_ListProcessesResponse {
     get {
       if case .processes(let v)? = output {return v}
@@ -1740,6 +1807,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case syncBase(Warren_V1_FileTree)
     case usage(Warren_V1_ListUsageResponse)
     case unreached(Warren_V1_PortProbes)
+    case addressProbe(Warren_V1_AddressProbe)
     case processes(Warren_V1_ListProcessesResponse)
     case fetched(Warren_V1_FetchProgress)
     /// One of the two is last; without it the operation was cut off.
@@ -2388,7 +2456,7 @@ nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}route\0\u{1}certificate\0\u{3}account_thumbprint\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}route\0\u{1}certificate\0\u{3}account_thumbprint\0\u{2}]\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2430,6 +2498,19 @@ nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProto
           self.record = .accountThumbprint(v)
         }
       }()
+      case 160: try {
+        var v: Warren_V1_AddressPlan?
+        var hadOneofValue = false
+        if let current = self.record {
+          hadOneofValue = true
+          if case .address(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.record = .address(v)
+        }
+      }()
       default: break
       }
     }
@@ -2453,6 +2534,10 @@ nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProto
       guard case .accountThumbprint(let v)? = self.record else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     }()
+    case .address?: try {
+      guard case .address(let v)? = self.record else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2460,6 +2545,91 @@ nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProto
 
   package static func ==(lhs: Warren_V1_IngressRecord, rhs: Warren_V1_IngressRecord) -> Bool {
     if lhs.record != rhs.record {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddressPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddressPlan"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ip\0\u{1}peers\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.ip) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.peers) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ip.isEmpty {
+      try visitor.visitSingularStringField(value: self.ip, fieldNumber: 1)
+    }
+    if !self.peers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.peers, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddressPlan, rhs: Warren_V1_AddressPlan) -> Bool {
+    if lhs.ip != rhs.ip {return false}
+    if lhs.peers != rhs.peers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddressProbe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddressProbe"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subnet\0\u{3}answered_by\0\u{1}local\0\u{1}held\0\u{3}keepalived_installed\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.subnet) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.answeredBy) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.local) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.held) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.keepalivedInstalled) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.subnet.isEmpty {
+      try visitor.visitSingularStringField(value: self.subnet, fieldNumber: 1)
+    }
+    if !self.answeredBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.answeredBy, fieldNumber: 2)
+    }
+    if self.local != false {
+      try visitor.visitSingularBoolField(value: self.local, fieldNumber: 3)
+    }
+    if self.held != false {
+      try visitor.visitSingularBoolField(value: self.held, fieldNumber: 4)
+    }
+    if self.keepalivedInstalled != false {
+      try visitor.visitSingularBoolField(value: self.keepalivedInstalled, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddressProbe, rhs: Warren_V1_AddressProbe) -> Bool {
+    if lhs.subnet != rhs.subnet {return false}
+    if lhs.answeredBy != rhs.answeredBy {return false}
+    if lhs.local != rhs.local {return false}
+    if lhs.held != rhs.held {return false}
+    if lhs.keepalivedInstalled != rhs.keepalivedInstalled {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3208,7 +3378,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}N\u{1}probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3621,6 +3791,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .listBackupRecords(v)
         }
       }()
+      case 160: try {
+        var v: UInt32?
+        try decoder.decodeSingularFixed32Field(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .probeAddress(v)
+        }
+      }()
       default: break
       }
     }
@@ -3764,6 +3942,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .listBackupRecords?: try {
       guard case .listBackupRecords(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
+    }()
+    case .probeAddress?: try {
+      guard case .probeAddress(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularFixed32Field(value: v, fieldNumber: 160)
     }()
     default: break
     }
@@ -4232,7 +4414,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}O\u{1}address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4522,6 +4704,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .backupRecord(v)
         }
       }()
+      case 160: try {
+        var v: Warren_V1_AddressProbe?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .addressProbe(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .addressProbe(v)
+        }
+      }()
       default: break
       }
     }
@@ -4628,6 +4823,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .backupRecord?: try {
       guard case .backupRecord(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
+    }()
+    case .addressProbe?: try {
+      guard case .addressProbe(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
     }()
     case nil: break
     }

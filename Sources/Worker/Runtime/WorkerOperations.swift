@@ -93,6 +93,8 @@ package struct WorkerOperations: NodeOperations {
 
   package func probePorts(_ probes: [PortProbe]) async -> [PortProbe] { await prober?.unreached(of: probes) ?? probes }
 
+  package func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe { AddressProbe() }
+
   package func usage() async -> [ResourceUsage] {
     let reader = UsageReader(namespace: runtime.client.namespace)
     let tasks = await agent.runningTasks

@@ -118,6 +118,10 @@ struct OperationServer: Sendable {
       try await started(writer)
       let unreached = try await operations.probePorts([PortProbe](wire: probes))
       try await writer.write(.with { $0.unreached = unreached.wire })
+    case .probeAddress(let ip):
+      try await started(writer)
+      let probe = try await operations.probeAddress(IPv4Address(rawValue: ip))
+      try await writer.write(.with { $0.addressProbe = probe.wire })
     case .listUsage:
       try await started(writer)
       let usage = try await operations.usage()

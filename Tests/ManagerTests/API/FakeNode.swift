@@ -94,5 +94,6 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
   }
 
   func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
+  func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [MeshPeerStatus(peer: "edge-2", path: .relayed)] }
 }

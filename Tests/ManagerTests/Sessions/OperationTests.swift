@@ -225,6 +225,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> { endless() }
   func pruneImages() async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
   func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
+  func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [] }
   func usage() -> [ResourceUsage] { [] }
 }

@@ -7,8 +7,16 @@ extension RandomModel {
     value.acmeCA = text()
     value.image = text()
     value.constraints = texts()
+    let ip = floatingIP()
+    value.address = optional { _ in FloatingAddress(ip: ip, subnet: IPv4Subnet(address: ip, prefixLength: 24)) }
     value.unknown = unknown()
     return value
+  }
+
+  private mutating func floatingIP() -> IPv4Address { IPv4Address(rawValue: UInt32(count())) }
+
+  mutating func addressStatus() -> AddressStatus {
+    AddressStatus(ip: floatingIP(), state: pick(AddressStatus.State.allCases), detail: text())
   }
 
   mutating func httpsName() -> HTTPSName { HTTPSName(host: text(), port: port()) }
@@ -18,6 +26,7 @@ extension RandomModel {
     route.hosts = list { $0.httpsName() }
     route.labels = labels()
     let certificate = ProxyCertificate(id: text(), chain: text(), key: text())
-    return pick([.route(route), .certificate(certificate), .account(thumbprint: text())])
+    let plan = AddressPlan(ip: floatingIP(), peers: list { $0.floatingIP() })
+    return pick([.route(route), .certificate(certificate), .account(thumbprint: text()), .address(plan)])
   }
 }

@@ -71,6 +71,7 @@ extension RandomModel {
       hostname: text(), os: text(), architecture: text(), resources: resources(), runtimeVersion: text(), warrenVersion: text(), kernel: text())
     description.featureLevel = pick([.base, .current])
     description.underlay = optional { $0.underlay() }
+    description.floatingAddress = optional { $0.addressStatus() }
     description.ownPorts = list { model in
       var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
       own.isYielded = model.bool()

@@ -1,0 +1,11 @@
+/// What a node needs to run VRRP for the floating address.
+package struct AddressPlan: Hashable, Sendable {
+  package var ip: IPv4Address
+  /// The other nodes' addresses on that LAN.
+  package var peers: [IPv4Address]
+
+  package init(ip: IPv4Address, peers: [IPv4Address]) {
+    self.ip = ip
+    self.peers = peers
+  }
+}
