@@ -112,14 +112,15 @@ let package = Package(
     library("Raft"),
 
     // L1: one outside thing each.
-    library("ChildInput", [.subprocess, .systemPackage]),
+    library("ChildInput", ["ClusterModel", .subprocess, .systemPackage]),
     .target(name: "CLinux"),
     library("FileCopy", ["ClusterModel", .systemPackage]),
+    library("Lego", ["ChildInput", "ClusterModel", .subprocess, .systemPackage], small),
     library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
-    library("Restic", ["ClusterModel", .crypto, .subprocess, .systemPackage], small),
+    library("Restic", ["ChildInput", "ClusterModel", .crypto, .subprocess, .systemPackage], small),
     library("Sockets", ["CLinux", "ClusterModel"]),
     library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
@@ -188,6 +189,7 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "Orchestration", "Raft", "RaftStorage", "RaftTransport", "Restic", "WarrenAPI", "WarrenProto",
+        "Lego", .asn1,
         .crypto, .grpc, .lifecycle, .logging, .metrics, .nioConcurrency, .nioSSL, .protobuf, .x509,
       ]),
     library(
@@ -203,6 +205,7 @@ let package = Package(
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
         "FileCopy", "Listeners", "Orchestration", "Restic", "VolumeStorage", "WarrenAPI", "WarrenProto",
         .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
+        "HTTPServing", .httpTypes, .hummingbird,
       ]),
 
     // L3: programs.
@@ -305,7 +308,7 @@ let package = Package(
       [
         "Manager", "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport", "ClusterSecurity",
         "WarrenAPI", "TestKit", "Worker",
-        "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench",
+        "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench", "Lego", .x509,
         .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),

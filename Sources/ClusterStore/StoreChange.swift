@@ -17,6 +17,8 @@ package indirect enum StoreChange: Sendable, Equatable {
   case backupRecord(old: BackupRecord?, new: BackupRecord?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
   case alert(old: AlertReceiver?, new: AlertReceiver?)
+  case certificate(old: IngressCertificate?, new: IngressCertificate?)
+  case acmeAccount(old: ACMEAccount?, new: ACMEAccount?)
   case image(old: ImageRecord?, new: ImageRecord?)
   case stack(old: ClusterStack?, new: ClusterStack?)
   case stackDeploy(old: StackDeploy?, new: StackDeploy?)
@@ -37,6 +39,8 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .backupRecord: .backupRecord
     case .network: .network
     case .alert: .alert
+    case .certificate: .certificate
+    case .acmeAccount: .acmeAccount
     case .image: .image
     case .stack: .stack
     case .stackDeploy: .stackDeploy

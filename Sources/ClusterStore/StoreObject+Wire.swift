@@ -30,6 +30,8 @@ extension Warren_V1_StoreChange.OneOf_Change {
       case .backupRecord(let wire): return BackupRecord(wire: wire)
       case .network(let wire): return ClusterNetwork(wire: wire)
       case .alertReceiver(let wire): return try AlertReceiver(wire: wire)
+      case .certificate(let wire): return try IngressCertificate(wire: wire)
+      case .acmeAccount(let wire): return ACMEAccount(wire: wire)
       case .image(let wire): return ImageRecord(wire: wire)
       case .stack(let wire): return try ClusterStack(wire: wire)
       case .stackDeploy(let wire): return try StackDeploy(wire: wire)

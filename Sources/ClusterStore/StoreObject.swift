@@ -9,6 +9,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case backupDestination = 21, backupRecord
   case image = 17
   case alert = 18
+  case certificate = 25, acmeAccount
 
   package var objectType: any StoreObject.Type {
     switch self {
@@ -25,6 +26,8 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .secretValue: SecretValue.self
     case .network: ClusterNetwork.self
     case .alert: AlertReceiver.self
+    case .certificate: IngressCertificate.self
+    case .acmeAccount: ACMEAccount.self
     case .image: ImageRecord.self
     case .stack: ClusterStack.self
     case .stackDeploy: StackDeploy.self
@@ -210,6 +213,23 @@ extension AlertReceiver: StoreObject {
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .alertReceiver(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
+}
+
+extension ACMEAccount: StoreObject {
+  package static let objectKind = StoreObjectKind.acmeAccount
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.acmeAccounts }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .acmeAccount(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .acmeAccount(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .availability }
+}
+
+extension IngressCertificate: StoreObject {
+  package static let objectKind = StoreObjectKind.certificate
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.certificates }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .certificate(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .certificate(object.wire) }
+  package var uniqueKeys: [String] { [name] }
+  package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension ClusterStack: StoreObject {

@@ -28,6 +28,8 @@ extension StoreView {
     message.backupRecords = sorted(backupRecords).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
     message.alertReceivers = sorted(alertTable).map(\.wire)
+    message.certificates = sorted(certificates).map(\.wire)
+    message.acmeAccounts = sorted(acmeAccounts).map(\.wire)
     message.images = sorted(imageTable).map(\.wire)
     message.stacks = sorted(stackTable).map(\.wire)
     message.stackDeploys = sorted(stackDeployTable).map(\.wire)
@@ -63,6 +65,8 @@ extension StoreView {
       for wire in message.backupRecords { set(BackupRecord(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }
       for wire in message.alertReceivers { set(try AlertReceiver(wire: wire)) }
+      for wire in message.certificates { set(try IngressCertificate(wire: wire)) }
+      for wire in message.acmeAccounts { set(ACMEAccount(wire: wire)) }
       for wire in message.images { set(ImageRecord(wire: wire)) }
       for wire in message.stacks { set(try ClusterStack(wire: wire)) }
       for wire in message.stackDeploys { set(try StackDeploy(wire: wire)) }

@@ -18,6 +18,8 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var backupRecords = StoreTable<BackupRecord>()
   package internal(set) var networkTable = StoreTable<ClusterNetwork>()
   package internal(set) var alertTable = StoreTable<AlertReceiver>()
+  package internal(set) var certificates = StoreTable<IngressCertificate>()
+  package internal(set) var acmeAccounts = StoreTable<ACMEAccount>()
   package internal(set) var imageTable = StoreTable<ImageRecord>()
   package internal(set) var stackTable = StoreTable<ClusterStack>()
   package internal(set) var stackDeployTable = StoreTable<StackDeploy>()

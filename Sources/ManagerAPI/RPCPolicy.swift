@@ -97,6 +97,11 @@ struct RPCPolicy: Sendable {
     "ListSecrets": RPCPolicy(.admins),
 
     "GetStatus": RPCPolicy(.admins, .forwardedToLeader),
+    "AddCertificate": RPCPolicy(.admins),
+    "ImportCertificate": RPCPolicy(.admins),
+    "ListCertificates": RPCPolicy(.admins),
+    "RenewCertificate": RPCPolicy(.admins),
+    "DeleteCertificate": RPCPolicy(.admins),
     "AddAlert": RPCPolicy(.admins),
     "ListAlerts": RPCPolicy(.admins),
     // It must take the route of real alerts.

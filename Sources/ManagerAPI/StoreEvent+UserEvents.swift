@@ -20,6 +20,7 @@ extension StoreEvent {
       case .stackDeploy(nil, let new?): [.make(new)]
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
+      case .certificate, .acmeAccount: []
       case .backupDestination, .backupRecord: []
       case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: []
       case .alert: []

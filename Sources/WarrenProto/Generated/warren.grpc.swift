@@ -651,6 +651,71 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "AddCertificate" metadata.
+        package enum AddCertificate: Sendable {
+            /// Request type for "AddCertificate".
+            package typealias Input = Warren_V1_AddCertificateRequest
+            /// Response type for "AddCertificate".
+            package typealias Output = Warren_V1_AddCertificateResponse
+            /// Descriptor for "AddCertificate".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "AddCertificate",
+                type: .unary
+            )
+        }
+        /// Namespace for "ImportCertificate" metadata.
+        package enum ImportCertificate: Sendable {
+            /// Request type for "ImportCertificate".
+            package typealias Input = Warren_V1_ImportCertificateRequest
+            /// Response type for "ImportCertificate".
+            package typealias Output = Warren_V1_ImportCertificateResponse
+            /// Descriptor for "ImportCertificate".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ImportCertificate",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListCertificates" metadata.
+        package enum ListCertificates: Sendable {
+            /// Request type for "ListCertificates".
+            package typealias Input = Warren_V1_ListCertificatesRequest
+            /// Response type for "ListCertificates".
+            package typealias Output = Warren_V1_ListCertificatesResponse
+            /// Descriptor for "ListCertificates".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListCertificates",
+                type: .unary
+            )
+        }
+        /// Namespace for "RenewCertificate" metadata.
+        package enum RenewCertificate: Sendable {
+            /// Request type for "RenewCertificate".
+            package typealias Input = Warren_V1_RenewCertificateRequest
+            /// Response type for "RenewCertificate".
+            package typealias Output = Warren_V1_RenewCertificateResponse
+            /// Descriptor for "RenewCertificate".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RenewCertificate",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteCertificate" metadata.
+        package enum DeleteCertificate: Sendable {
+            /// Request type for "DeleteCertificate".
+            package typealias Input = Warren_V1_DeleteCertificateRequest
+            /// Response type for "DeleteCertificate".
+            package typealias Output = Warren_V1_DeleteCertificateResponse
+            /// Descriptor for "DeleteCertificate".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "DeleteCertificate",
+                type: .unary
+            )
+        }
         /// Namespace for "AddAlert" metadata.
         package enum AddAlert: Sendable {
             /// Request type for "AddAlert".
@@ -1273,6 +1338,11 @@ package enum Warren_V1_WarrenAPI: Sendable {
             DeleteSecret.descriptor,
             ListSecrets.descriptor,
             GetStatus.descriptor,
+            AddCertificate.descriptor,
+            ImportCertificate.descriptor,
+            ListCertificates.descriptor,
+            RenewCertificate.descriptor,
+            DeleteCertificate.descriptor,
             AddAlert.descriptor,
             ListAlerts.descriptor,
             TestAlert.descriptor,
@@ -2129,6 +2199,84 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_GetStatusRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStatusResponse>
+
+        /// Handle the "AddCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_AddCertificateRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_AddCertificateResponse` messages.
+        func addCertificate(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_AddCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_AddCertificateResponse>
+
+        /// Handle the "ImportCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ImportCertificateRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ImportCertificateResponse` messages.
+        func importCertificate(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ImportCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ImportCertificateResponse>
+
+        /// Handle the "ListCertificates" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListCertificatesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListCertificatesResponse` messages.
+        func listCertificates(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListCertificatesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListCertificatesResponse>
+
+        /// Handle the "RenewCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RenewCertificateRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_RenewCertificateResponse` messages.
+        func renewCertificate(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RenewCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewCertificateResponse>
+
+        /// Handle the "DeleteCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_DeleteCertificateRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_DeleteCertificateResponse` messages.
+        func deleteCertificate(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteCertificateResponse>
 
         /// Handle the "AddAlert" method.
         ///
@@ -3612,6 +3760,84 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_GetStatusRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStatusResponse>
+
+        /// Handle the "AddCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_AddCertificateResponse` message.
+        func addCertificate(
+            request: GRPCCore.ServerRequest<Warren_V1_AddCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_AddCertificateResponse>
+
+        /// Handle the "ImportCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ImportCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ImportCertificateResponse` message.
+        func importCertificate(
+            request: GRPCCore.ServerRequest<Warren_V1_ImportCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ImportCertificateResponse>
+
+        /// Handle the "ListCertificates" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListCertificatesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListCertificatesResponse` message.
+        func listCertificates(
+            request: GRPCCore.ServerRequest<Warren_V1_ListCertificatesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListCertificatesResponse>
+
+        /// Handle the "RenewCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_RenewCertificateResponse` message.
+        func renewCertificate(
+            request: GRPCCore.ServerRequest<Warren_V1_RenewCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewCertificateResponse>
+
+        /// Handle the "DeleteCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_DeleteCertificateResponse` message.
+        func deleteCertificate(
+            request: GRPCCore.ServerRequest<Warren_V1_DeleteCertificateRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteCertificateResponse>
 
         /// Handle the "AddAlert" method.
         ///
@@ -5100,6 +5326,84 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_GetStatusResponse
 
+        /// Handle the "AddCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_AddCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_AddCertificateResponse` to respond with.
+        func addCertificate(
+            request: Warren_V1_AddCertificateRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_AddCertificateResponse
+
+        /// Handle the "ImportCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ImportCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ImportCertificateResponse` to respond with.
+        func importCertificate(
+            request: Warren_V1_ImportCertificateRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ImportCertificateResponse
+
+        /// Handle the "ListCertificates" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListCertificatesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListCertificatesResponse` to respond with.
+        func listCertificates(
+            request: Warren_V1_ListCertificatesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListCertificatesResponse
+
+        /// Handle the "RenewCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RenewCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_RenewCertificateResponse` to respond with.
+        func renewCertificate(
+            request: Warren_V1_RenewCertificateRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_RenewCertificateResponse
+
+        /// Handle the "DeleteCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_DeleteCertificateRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_DeleteCertificateResponse` to respond with.
+        func deleteCertificate(
+            request: Warren_V1_DeleteCertificateRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_DeleteCertificateResponse
+
         /// Handle the "AddAlert" method.
         ///
         /// > Source IDL Documentation:
@@ -6330,6 +6634,61 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.AddCertificate.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AddCertificateRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AddCertificateResponse>(),
+            handler: { request, context in
+                try await self.addCertificate(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ImportCertificate.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ImportCertificateRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ImportCertificateResponse>(),
+            handler: { request, context in
+                try await self.importCertificate(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListCertificates.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListCertificatesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListCertificatesResponse>(),
+            handler: { request, context in
+                try await self.listCertificates(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RenewCertificate.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RenewCertificateRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RenewCertificateResponse>(),
+            handler: { request, context in
+                try await self.renewCertificate(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.DeleteCertificate.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteCertificateRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteCertificateResponse>(),
+            handler: { request, context in
+                try await self.deleteCertificate(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.AddAlert.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AddAlertRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AddAlertResponse>(),
@@ -7319,6 +7678,61 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStatusResponse> {
         let response = try await self.getStatus(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func addCertificate(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_AddCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_AddCertificateResponse> {
+        let response = try await self.addCertificate(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func importCertificate(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ImportCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ImportCertificateResponse> {
+        let response = try await self.importCertificate(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listCertificates(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListCertificatesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListCertificatesResponse> {
+        let response = try await self.listCertificates(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func renewCertificate(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RenewCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewCertificateResponse> {
+        let response = try await self.renewCertificate(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deleteCertificate(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_DeleteCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_DeleteCertificateResponse> {
+        let response = try await self.deleteCertificate(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -8454,6 +8868,71 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStatusResponse> {
         return GRPCCore.ServerResponse<Warren_V1_GetStatusResponse>(
             message: try await self.getStatus(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func addCertificate(
+        request: GRPCCore.ServerRequest<Warren_V1_AddCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_AddCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_AddCertificateResponse>(
+            message: try await self.addCertificate(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func importCertificate(
+        request: GRPCCore.ServerRequest<Warren_V1_ImportCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ImportCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ImportCertificateResponse>(
+            message: try await self.importCertificate(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listCertificates(
+        request: GRPCCore.ServerRequest<Warren_V1_ListCertificatesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListCertificatesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListCertificatesResponse>(
+            message: try await self.listCertificates(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func renewCertificate(
+        request: GRPCCore.ServerRequest<Warren_V1_RenewCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_RenewCertificateResponse>(
+            message: try await self.renewCertificate(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deleteCertificate(
+        request: GRPCCore.ServerRequest<Warren_V1_DeleteCertificateRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_DeleteCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_DeleteCertificateResponse>(
+            message: try await self.deleteCertificate(
                 request: request.message,
                 context: context
             ),
@@ -10100,6 +10579,109 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStatusResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStatusResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AddCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AddCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_AddCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func addCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AddCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AddCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_AddCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddCertificateResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ImportCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ImportCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ImportCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ImportCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func importCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ImportCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ImportCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ImportCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ImportCertificateResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListCertificates" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListCertificatesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListCertificatesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListCertificatesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listCertificates<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListCertificatesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListCertificatesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListCertificatesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListCertificatesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RenewCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RenewCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RenewCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func renewCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RenewCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RenewCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RenewCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewCertificateResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteCertificateResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "AddAlert" method.
@@ -12562,6 +13144,164 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.GetStatus.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AddCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_AddCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_AddCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func addCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_AddCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_AddCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_AddCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.AddCertificate.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ImportCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ImportCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ImportCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ImportCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func importCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ImportCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ImportCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ImportCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ImportCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ImportCertificate.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListCertificates" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListCertificatesRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListCertificatesRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListCertificatesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listCertificates<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListCertificatesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListCertificatesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListCertificatesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListCertificatesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListCertificates.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RenewCertificate" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RenewCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RenewCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RenewCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func renewCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RenewCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RenewCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RenewCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RenewCertificate.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteCertificate" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_DeleteCertificateRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_DeleteCertificateRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_DeleteCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deleteCertificate<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_DeleteCertificateRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_DeleteCertificateRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_DeleteCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.DeleteCertificate.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -15252,6 +15992,139 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "AddCertificate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_AddCertificateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func addCertificate<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_AddCertificateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.addCertificate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_AddCertificateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_AddCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ImportCertificate" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ImportCertificateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func importCertificate<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ImportCertificateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ImportCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.importCertificate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ImportCertificateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ImportCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListCertificates" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListCertificatesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listCertificates<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListCertificatesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListCertificatesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listCertificates(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListCertificatesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListCertificatesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RenewCertificate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RenewCertificateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func renewCertificate<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RenewCertificateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.renewCertificate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RenewCertificateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RenewCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteCertificate" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_DeleteCertificateRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteCertificate<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_DeleteCertificateRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteCertificate(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_DeleteCertificateRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_DeleteCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "AddAlert" method.
     ///
     /// > Source IDL Documentation:
@@ -17904,6 +18777,159 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.getStatus(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AddCertificate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The ingress's certificates. These need feature level 10. Add and Import replace one with the same first name.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func addCertificate<Result>(
+        _ message: Warren_V1_AddCertificateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_AddCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_AddCertificateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.addCertificate(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ImportCertificate" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func importCertificate<Result>(
+        _ message: Warren_V1_ImportCertificateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ImportCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ImportCertificateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.importCertificate(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListCertificates" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listCertificates<Result>(
+        _ message: Warren_V1_ListCertificatesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListCertificatesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListCertificatesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listCertificates(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RenewCertificate" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Asks for an order now. It ends a backoff, but is refused beyond the rate limits.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func renewCertificate<Result>(
+        _ message: Warren_V1_RenewCertificateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RenewCertificateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.renewCertificate(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteCertificate" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteCertificate<Result>(
+        _ message: Warren_V1_DeleteCertificateRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_DeleteCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_DeleteCertificateRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteCertificate(
             request: request,
             options: options,
             onResponse: handleResponse

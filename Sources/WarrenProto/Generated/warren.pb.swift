@@ -1462,6 +1462,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case operation // = 15
   case image // = 17
   case alert // = 18
+  case certificate // = 25
+  case acmeAccount // = 26
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -1490,6 +1492,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 18: self = .alert
     case 21: self = .backupDestination
     case 22: self = .backupRecord
+    case 25: self = .certificate
+    case 26: self = .acmeAccount
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -1516,6 +1520,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .alert: return 18
     case .backupDestination: return 21
     case .backupRecord: return 22
+    case .certificate: return 25
+    case .acmeAccount: return 26
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -1542,6 +1548,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .operation,
     .image,
     .alert,
+    .certificate,
+    .acmeAccount,
   ]
 
 }
@@ -1634,6 +1642,50 @@ package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseI
     .otherNetwork,
     .keepalivedMissing,
     .failed,
+  ]
+
+}
+
+package nonisolated enum Warren_V1_CertificateSource: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+
+  /// Ordered for as long as a service publishes its name.
+  case automatic // = 1
+  case added // = 2
+  case imported // = 3
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .automatic
+    case 2: self = .added
+    case 3: self = .imported
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .automatic: return 1
+    case .added: return 2
+    case .imported: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_CertificateSource] = [
+    .unspecified,
+    .automatic,
+    .added,
+    .imported,
   ]
 
 }
@@ -6552,6 +6604,22 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .alertReceiver(newValue)}
   }
 
+  package var certificate: Warren_V1_IngressCertificate {
+    get {
+      if case .certificate(let v)? = change {return v}
+      return Warren_V1_IngressCertificate()
+    }
+    set {change = .certificate(newValue)}
+  }
+
+  package var acmeAccount: Warren_V1_ACMEAccount {
+    get {
+      if case .acmeAccount(let v)? = change {return v}
+      return Warren_V1_ACMEAccount()
+    }
+    set {change = .acmeAccount(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
@@ -6575,6 +6643,8 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case image(Warren_V1_ImageRecord)
     case operation(Warren_V1_Operation)
     case alertReceiver(Warren_V1_AlertReceiver)
+    case certificate(Warren_V1_IngressCertificate)
+    case acmeAccount(Warren_V1_ACMEAccount)
 
   }
 
@@ -6698,6 +6768,16 @@ package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
   package var alertReceivers: [Warren_V1_AlertReceiver] {
     get {_storage._alertReceivers}
     set {_uniqueStorage()._alertReceivers = newValue}
+  }
+
+  package var certificates: [Warren_V1_IngressCertificate] {
+    get {_storage._certificates}
+    set {_uniqueStorage()._certificates = newValue}
+  }
+
+  package var acmeAccounts: [Warren_V1_ACMEAccount] {
+    get {_storage._acmeAccounts}
+    set {_uniqueStorage()._acmeAccounts = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -10282,6 +10362,555 @@ package nonisolated struct Warren_V1_DeleteBackupDestinationResponse: Sendable {
   package init() {}
 }
 
+/// As stored. Clients get a CertificateStatus.
+package nonisolated struct Warren_V1_IngressCertificate: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  package var names: [String] {
+    get {_storage._names}
+    set {_uniqueStorage()._names = newValue}
+  }
+
+  package var source: Warren_V1_CertificateSource {
+    get {_storage._source}
+    set {_uniqueStorage()._source = newValue}
+  }
+
+  package var dns: Warren_V1_DNSChallenge {
+    get {_storage._dns ?? Warren_V1_DNSChallenge()}
+    set {_uniqueStorage()._dns = newValue}
+  }
+  /// Returns true if `dns` has been explicitly set.
+  package var hasDns: Bool {_storage._dns != nil}
+  /// Clears the value of `dns`. Subsequent reads from it will return its default value.
+  package mutating func clearDns() {_uniqueStorage()._dns = nil}
+
+  package var issued: Warren_V1_CertificateChain {
+    get {_storage._issued ?? Warren_V1_CertificateChain()}
+    set {_uniqueStorage()._issued = newValue}
+  }
+  /// Returns true if `issued` has been explicitly set.
+  package var hasIssued: Bool {_storage._issued != nil}
+  /// Clears the value of `issued`. Subsequent reads from it will return its default value.
+  package mutating func clearIssued() {_uniqueStorage()._issued = nil}
+
+  package var failure: Warren_V1_OrderFailure {
+    get {_storage._failure ?? Warren_V1_OrderFailure()}
+    set {_uniqueStorage()._failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  package var hasFailure: Bool {_storage._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  package mutating func clearFailure() {_uniqueStorage()._failure = nil}
+
+  package var ordering: Bool {
+    get {_storage._ordering}
+    set {_uniqueStorage()._ordering = newValue}
+  }
+
+  package var requested: Bool {
+    get {_storage._requested}
+    set {_uniqueStorage()._requested = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_DNSChallenge: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// lego's code for the provider.
+  package var provider: String = String()
+
+  /// The name of a secret with NAME=VALUE lines.
+  package var secret: String = String()
+
+  package var resolvers: [String] = []
+
+  package var skipPropagationCheck: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_CertificateChain: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var chain: String = String()
+
+  package var sealedKey: Data = Data()
+
+  package var names: [String] = []
+
+  package var notBefore: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_notBefore ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_notBefore = newValue}
+  }
+  /// Returns true if `notBefore` has been explicitly set.
+  package var hasNotBefore: Bool {self._notBefore != nil}
+  /// Clears the value of `notBefore`. Subsequent reads from it will return its default value.
+  package mutating func clearNotBefore() {self._notBefore = nil}
+
+  package var notAfter: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_notAfter ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_notAfter = newValue}
+  }
+  /// Returns true if `notAfter` has been explicitly set.
+  package var hasNotAfter: Bool {self._notAfter != nil}
+  /// Clears the value of `notAfter`. Subsequent reads from it will return its default value.
+  package mutating func clearNotAfter() {self._notAfter = nil}
+
+  package var issuer: String = String()
+
+  package var serial: String = String()
+
+  package var server: String = String()
+
+  package var storedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_storedAt = newValue}
+  }
+  /// Returns true if `storedAt` has been explicitly set.
+  package var hasStoredAt: Bool {self._storedAt != nil}
+  /// Clears the value of `storedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearStoredAt() {self._storedAt = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _notBefore: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _notAfter: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _storedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_OrderFailure: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var cause: String = String()
+
+  package var detail: String = String()
+
+  package var count: UInt32 = 0
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var lastAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lastAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lastAt = newValue}
+  }
+  /// Returns true if `lastAt` has been explicitly set.
+  package var hasLastAt: Bool {self._lastAt != nil}
+  /// Clears the value of `lastAt`. Subsequent reads from it will return its default value.
+  package mutating func clearLastAt() {self._lastAt = nil}
+
+  package var inputs: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_ACMEAccount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var meta: Warren_V1_Meta {
+    get {_meta ?? Warren_V1_Meta()}
+    set {_meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {self._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {self._meta = nil}
+
+  package var email: String = String()
+
+  package var sealedKey: Data = Data()
+
+  package var thumbprint: String = String()
+
+  package var orders: [Warren_V1_ACMEOrder] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _meta: Warren_V1_Meta? = nil
+}
+
+package nonisolated struct Warren_V1_ACMEOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var names: [String] = []
+
+  package var server: String = String()
+
+  package var startedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_startedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_startedAt = newValue}
+  }
+  /// Returns true if `startedAt` has been explicitly set.
+  package var hasStartedAt: Bool {self._startedAt != nil}
+  /// Clears the value of `startedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearStartedAt() {self._startedAt = nil}
+
+  /// Absent unless a certificate was issued.
+  package var lifetime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_lifetime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_lifetime = newValue}
+  }
+  /// Returns true if `lifetime` has been explicitly set.
+  package var hasLifetime: Bool {self._lifetime != nil}
+  /// Clears the value of `lifetime`. Subsequent reads from it will return its default value.
+  package mutating func clearLifetime() {self._lifetime = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _startedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lifetime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_CertificateStatus: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  /// The first of its names.
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var names: [String] {
+    get {_storage._names}
+    set {_uniqueStorage()._names = newValue}
+  }
+
+  package var source: Warren_V1_CertificateSource {
+    get {_storage._source}
+    set {_uniqueStorage()._source = newValue}
+  }
+
+  package var dns: Warren_V1_DNSChallenge {
+    get {_storage._dns ?? Warren_V1_DNSChallenge()}
+    set {_uniqueStorage()._dns = newValue}
+  }
+  /// Returns true if `dns` has been explicitly set.
+  package var hasDns: Bool {_storage._dns != nil}
+  /// Clears the value of `dns`. Subsequent reads from it will return its default value.
+  package mutating func clearDns() {_uniqueStorage()._dns = nil}
+
+  /// pending, ordering, failed, valid, expiring, expired or unused.
+  package var state: String {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
+
+  package var expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._expiresAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._expiresAt = newValue}
+  }
+  /// Returns true if `expiresAt` has been explicitly set.
+  package var hasExpiresAt: Bool {_storage._expiresAt != nil}
+  /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearExpiresAt() {_uniqueStorage()._expiresAt = nil}
+
+  /// The renewal, or the next attempt. Absent if none is planned.
+  package var nextOrderAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._nextOrderAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._nextOrderAt = newValue}
+  }
+  /// Returns true if `nextOrderAt` has been explicitly set.
+  package var hasNextOrderAt: Bool {_storage._nextOrderAt != nil}
+  /// Clears the value of `nextOrderAt`. Subsequent reads from it will return its default value.
+  package mutating func clearNextOrderAt() {_uniqueStorage()._nextOrderAt = nil}
+
+  package var issuer: String {
+    get {_storage._issuer}
+    set {_uniqueStorage()._issuer = newValue}
+  }
+
+  package var serial: String {
+    get {_storage._serial}
+    set {_uniqueStorage()._serial = newValue}
+  }
+
+  /// The published host names that it is served for.
+  package var hosts: [String] {
+    get {_storage._hosts}
+    set {_uniqueStorage()._hosts = newValue}
+  }
+
+  package var problem: String {
+    get {_storage._problem}
+    set {_uniqueStorage()._problem = newValue}
+  }
+
+  package var nextStep: String {
+    get {_storage._nextStep}
+    set {_uniqueStorage()._nextStep = newValue}
+  }
+
+  /// Of the last failed order: its kind, such as dns or port-80, and what lego said.
+  package var cause: String {
+    get {_storage._cause}
+    set {_uniqueStorage()._cause = newValue}
+  }
+
+  package var detail: String {
+    get {_storage._detail}
+    set {_uniqueStorage()._detail = newValue}
+  }
+
+  /// Failed orders in a row.
+  package var failures: UInt32 {
+    get {_storage._failures}
+    set {_uniqueStorage()._failures = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_AddCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestID: String = String()
+
+  package var names: [String] = []
+
+  /// Absent for the HTTP challenge.
+  package var dns: Warren_V1_DNSChallenge {
+    get {_dns ?? Warren_V1_DNSChallenge()}
+    set {_dns = newValue}
+  }
+  /// Returns true if `dns` has been explicitly set.
+  package var hasDns: Bool {self._dns != nil}
+  /// Clears the value of `dns`. Subsequent reads from it will return its default value.
+  package mutating func clearDns() {self._dns = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _dns: Warren_V1_DNSChallenge? = nil
+}
+
+package nonisolated struct Warren_V1_AddCertificateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var certificate: Warren_V1_CertificateStatus {
+    get {_certificate ?? Warren_V1_CertificateStatus()}
+    set {_certificate = newValue}
+  }
+  /// Returns true if `certificate` has been explicitly set.
+  package var hasCertificate: Bool {self._certificate != nil}
+  /// Clears the value of `certificate`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificate() {self._certificate = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _certificate: Warren_V1_CertificateStatus? = nil
+}
+
+package nonisolated struct Warren_V1_ImportCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestID: String = String()
+
+  /// Both are PEM.
+  package var chain: Data = Data()
+
+  package var key: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ImportCertificateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var certificate: Warren_V1_CertificateStatus {
+    get {_certificate ?? Warren_V1_CertificateStatus()}
+    set {_certificate = newValue}
+  }
+  /// Returns true if `certificate` has been explicitly set.
+  package var hasCertificate: Bool {self._certificate != nil}
+  /// Clears the value of `certificate`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificate() {self._certificate = nil}
+
+  package var warnings: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _certificate: Warren_V1_CertificateStatus? = nil
+}
+
+package nonisolated struct Warren_V1_ListCertificatesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var page: Warren_V1_Page {
+    get {_page ?? Warren_V1_Page()}
+    set {_page = newValue}
+  }
+  /// Returns true if `page` has been explicitly set.
+  package var hasPage: Bool {self._page != nil}
+  /// Clears the value of `page`. Subsequent reads from it will return its default value.
+  package mutating func clearPage() {self._page = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _page: Warren_V1_Page? = nil
+}
+
+package nonisolated struct Warren_V1_ListCertificatesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var certificates: [Warren_V1_CertificateStatus] = []
+
+  package var nextPageToken: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RenewCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestID: String = String()
+
+  package var name: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_RenewCertificateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var certificate: Warren_V1_CertificateStatus {
+    get {_certificate ?? Warren_V1_CertificateStatus()}
+    set {_certificate = newValue}
+  }
+  /// Returns true if `certificate` has been explicitly set.
+  package var hasCertificate: Bool {self._certificate != nil}
+  /// Clears the value of `certificate`. Subsequent reads from it will return its default value.
+  package mutating func clearCertificate() {self._certificate = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _certificate: Warren_V1_CertificateStatus? = nil
+}
+
+package nonisolated struct Warren_V1_DeleteCertificateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var requestID: String = String()
+
+  package var name: String = String()
+
+  /// Also if a published name would be left without a certificate.
+  package var force: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeleteCertificateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_ListBackupsRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -11631,7 +12260,7 @@ nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding 
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0\u{2}\u{3}OBJECT_KIND_CERTIFICATE\0\u{1}OBJECT_KIND_ACME_ACCOUNT\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -11640,6 +12269,10 @@ nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ADDRESS_STATE_UNSPECIFIED\0\u{1}ADDRESS_STATE_HOLDING\0\u{1}ADDRESS_STATE_BACKUP\0\u{1}ADDRESS_STATE_PROXY_NOT_READY\0\u{1}ADDRESS_STATE_OTHER_NETWORK\0\u{1}ADDRESS_STATE_KEEPALIVED_MISSING\0\u{1}ADDRESS_STATE_FAILED\0")
+}
+
+nonisolated extension Warren_V1_CertificateSource: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CERTIFICATE_SOURCE_UNSPECIFIED\0\u{1}CERTIFICATE_SOURCE_AUTOMATIC\0\u{1}CERTIFICATE_SOURCE_ADDED\0\u{1}CERTIFICATE_SOURCE_IMPORTED\0")
 }
 
 nonisolated extension Warren_V1_SyncRule: SwiftProtobuf._ProtoNameProviding {
@@ -18976,7 +19609,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{2}\u{3}certificate\0\u{3}acme_account\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19232,6 +19865,32 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .backupRecord(v)
         }
       }()
+      case 25: try {
+        var v: Warren_V1_IngressCertificate?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .certificate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .certificate(v)
+        }
+      }()
+      case 26: try {
+        var v: Warren_V1_ACMEAccount?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .acmeAccount(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .acmeAccount(v)
+        }
+      }()
       default: break
       }
     }
@@ -19322,6 +19981,14 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .backupRecord(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
     }()
+    case .certificate?: try {
+      guard case .certificate(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
+    }()
+    case .acmeAccount?: try {
+      guard case .acmeAccount(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -19372,7 +20039,7 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0\u{2}\u{3}certificates\0\u{3}acme_accounts\0")
 
   fileprivate class _StorageClass {
     var _format: UInt32 = 0
@@ -19394,6 +20061,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     var _images: [Warren_V1_ImageRecord] = []
     var _operations: [Warren_V1_Operation] = []
     var _alertReceivers: [Warren_V1_AlertReceiver] = []
+    var _certificates: [Warren_V1_IngressCertificate] = []
+    var _acmeAccounts: [Warren_V1_ACMEAccount] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -19423,6 +20092,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       _images = source._images
       _operations = source._operations
       _alertReceivers = source._alertReceivers
+      _certificates = source._certificates
+      _acmeAccounts = source._acmeAccounts
     }
   }
 
@@ -19460,6 +20131,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         case 18: try { try decoder.decodeRepeatedMessageField(value: &_storage._alertReceivers) }()
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupDestinations) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupRecords) }()
+        case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._certificates) }()
+        case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._acmeAccounts) }()
         default: break
         }
       }
@@ -19529,6 +20202,12 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       if !_storage._backupRecords.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._backupRecords, fieldNumber: 22)
       }
+      if !_storage._certificates.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._certificates, fieldNumber: 25)
+      }
+      if !_storage._acmeAccounts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._acmeAccounts, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -19557,6 +20236,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         if _storage._images != rhs_storage._images {return false}
         if _storage._operations != rhs_storage._operations {return false}
         if _storage._alertReceivers != rhs_storage._alertReceivers {return false}
+        if _storage._certificates != rhs_storage._certificates {return false}
+        if _storage._acmeAccounts != rhs_storage._acmeAccounts {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -25834,6 +26515,958 @@ nonisolated extension Warren_V1_DeleteBackupDestinationResponse: SwiftProtobuf.M
   }
 
   package static func ==(lhs: Warren_V1_DeleteBackupDestinationResponse, rhs: Warren_V1_DeleteBackupDestinationResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_IngressCertificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".IngressCertificate"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}names\0\u{1}source\0\u{1}dns\0\u{1}issued\0\u{1}failure\0\u{1}ordering\0\u{1}requested\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _names: [String] = []
+    var _source: Warren_V1_CertificateSource = .unspecified
+    var _dns: Warren_V1_DNSChallenge? = nil
+    var _issued: Warren_V1_CertificateChain? = nil
+    var _failure: Warren_V1_OrderFailure? = nil
+    var _ordering: Bool = false
+    var _requested: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _meta = source._meta
+      _names = source._names
+      _source = source._source
+      _dns = source._dns
+      _issued = source._issued
+      _failure = source._failure
+      _ordering = source._ordering
+      _requested = source._requested
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._names) }()
+        case 4: try { try decoder.decodeSingularEnumField(value: &_storage._source) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._dns) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._issued) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._ordering) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._requested) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._names.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._names, fieldNumber: 3)
+      }
+      if _storage._source != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._source, fieldNumber: 4)
+      }
+      try { if let v = _storage._dns {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._issued {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._failure {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if _storage._ordering != false {
+        try visitor.visitSingularBoolField(value: _storage._ordering, fieldNumber: 8)
+      }
+      if _storage._requested != false {
+        try visitor.visitSingularBoolField(value: _storage._requested, fieldNumber: 9)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_IngressCertificate, rhs: Warren_V1_IngressCertificate) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._names != rhs_storage._names {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._dns != rhs_storage._dns {return false}
+        if _storage._issued != rhs_storage._issued {return false}
+        if _storage._failure != rhs_storage._failure {return false}
+        if _storage._ordering != rhs_storage._ordering {return false}
+        if _storage._requested != rhs_storage._requested {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DNSChallenge: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DNSChallenge"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}provider\0\u{1}secret\0\u{1}resolvers\0\u{3}skip_propagation_check\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.provider) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.secret) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.resolvers) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.skipPropagationCheck) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.provider.isEmpty {
+      try visitor.visitSingularStringField(value: self.provider, fieldNumber: 1)
+    }
+    if !self.secret.isEmpty {
+      try visitor.visitSingularStringField(value: self.secret, fieldNumber: 2)
+    }
+    if !self.resolvers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.resolvers, fieldNumber: 3)
+    }
+    if self.skipPropagationCheck != false {
+      try visitor.visitSingularBoolField(value: self.skipPropagationCheck, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DNSChallenge, rhs: Warren_V1_DNSChallenge) -> Bool {
+    if lhs.provider != rhs.provider {return false}
+    if lhs.secret != rhs.secret {return false}
+    if lhs.resolvers != rhs.resolvers {return false}
+    if lhs.skipPropagationCheck != rhs.skipPropagationCheck {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CertificateChain"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chain\0\u{3}sealed_key\0\u{1}names\0\u{3}not_before\0\u{3}not_after\0\u{1}issuer\0\u{1}serial\0\u{1}server\0\u{3}stored_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.chain) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.sealedKey) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._notBefore) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._notAfter) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.serial) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.server) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._storedAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.chain.isEmpty {
+      try visitor.visitSingularStringField(value: self.chain, fieldNumber: 1)
+    }
+    if !self.sealedKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sealedKey, fieldNumber: 2)
+    }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 3)
+    }
+    try { if let v = self._notBefore {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._notAfter {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.issuer.isEmpty {
+      try visitor.visitSingularStringField(value: self.issuer, fieldNumber: 6)
+    }
+    if !self.serial.isEmpty {
+      try visitor.visitSingularStringField(value: self.serial, fieldNumber: 7)
+    }
+    if !self.server.isEmpty {
+      try visitor.visitSingularStringField(value: self.server, fieldNumber: 8)
+    }
+    try { if let v = self._storedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CertificateChain, rhs: Warren_V1_CertificateChain) -> Bool {
+    if lhs.chain != rhs.chain {return false}
+    if lhs.sealedKey != rhs.sealedKey {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs._notBefore != rhs._notBefore {return false}
+    if lhs._notAfter != rhs._notAfter {return false}
+    if lhs.issuer != rhs.issuer {return false}
+    if lhs.serial != rhs.serial {return false}
+    if lhs.server != rhs.server {return false}
+    if lhs._storedAt != rhs._storedAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_OrderFailure: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OrderFailure"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cause\0\u{1}detail\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{1}inputs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.detail) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.inputs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 1)
+    }
+    if !self.detail.isEmpty {
+      try visitor.visitSingularStringField(value: self.detail, fieldNumber: 2)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 3)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._lastAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.inputs.isEmpty {
+      try visitor.visitSingularStringField(value: self.inputs, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_OrderFailure, rhs: Warren_V1_OrderFailure) -> Bool {
+    if lhs.cause != rhs.cause {return false}
+    if lhs.detail != rhs.detail {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs._lastAt != rhs._lastAt {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ACMEAccount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ACMEAccount"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}email\0\u{3}sealed_key\0\u{1}thumbprint\0\u{1}orders\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._meta) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.email) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.sealedKey) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.thumbprint) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.orders) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try { if let v = self._meta {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.email.isEmpty {
+      try visitor.visitSingularStringField(value: self.email, fieldNumber: 3)
+    }
+    if !self.sealedKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sealedKey, fieldNumber: 4)
+    }
+    if !self.thumbprint.isEmpty {
+      try visitor.visitSingularStringField(value: self.thumbprint, fieldNumber: 5)
+    }
+    if !self.orders.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.orders, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ACMEAccount, rhs: Warren_V1_ACMEAccount) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs._meta != rhs._meta {return false}
+    if lhs.email != rhs.email {return false}
+    if lhs.sealedKey != rhs.sealedKey {return false}
+    if lhs.thumbprint != rhs.thumbprint {return false}
+    if lhs.orders != rhs.orders {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ACMEOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ACMEOrder"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}server\0\u{3}started_at\0\u{1}lifetime\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.server) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._startedAt) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._lifetime) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 1)
+    }
+    if !self.server.isEmpty {
+      try visitor.visitSingularStringField(value: self.server, fieldNumber: 2)
+    }
+    try { if let v = self._startedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._lifetime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ACMEOrder, rhs: Warren_V1_ACMEOrder) -> Bool {
+    if lhs.names != rhs.names {return false}
+    if lhs.server != rhs.server {return false}
+    if lhs._startedAt != rhs._startedAt {return false}
+    if lhs._lifetime != rhs._lifetime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_CertificateStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CertificateStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}names\0\u{1}source\0\u{1}dns\0\u{1}state\0\u{3}expires_at\0\u{3}next_order_at\0\u{1}issuer\0\u{1}serial\0\u{1}hosts\0\u{1}problem\0\u{3}next_step\0\u{1}cause\0\u{1}detail\0\u{1}failures\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _name: String = String()
+    var _names: [String] = []
+    var _source: Warren_V1_CertificateSource = .unspecified
+    var _dns: Warren_V1_DNSChallenge? = nil
+    var _state: String = String()
+    var _expiresAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _nextOrderAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _issuer: String = String()
+    var _serial: String = String()
+    var _hosts: [String] = []
+    var _problem: String = String()
+    var _nextStep: String = String()
+    var _cause: String = String()
+    var _detail: String = String()
+    var _failures: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _name = source._name
+      _names = source._names
+      _source = source._source
+      _dns = source._dns
+      _state = source._state
+      _expiresAt = source._expiresAt
+      _nextOrderAt = source._nextOrderAt
+      _issuer = source._issuer
+      _serial = source._serial
+      _hosts = source._hosts
+      _problem = source._problem
+      _nextStep = source._nextStep
+      _cause = source._cause
+      _detail = source._detail
+      _failures = source._failures
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._names) }()
+        case 4: try { try decoder.decodeSingularEnumField(value: &_storage._source) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._dns) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._state) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._expiresAt) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._nextOrderAt) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._issuer) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._serial) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._hosts) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._nextStep) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._cause) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._detail) }()
+        case 16: try { try decoder.decodeSingularUInt32Field(value: &_storage._failures) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._names.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._names, fieldNumber: 3)
+      }
+      if _storage._source != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._source, fieldNumber: 4)
+      }
+      try { if let v = _storage._dns {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._state.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._state, fieldNumber: 6)
+      }
+      try { if let v = _storage._expiresAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._nextOrderAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if !_storage._issuer.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._issuer, fieldNumber: 9)
+      }
+      if !_storage._serial.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._serial, fieldNumber: 10)
+      }
+      if !_storage._hosts.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._hosts, fieldNumber: 11)
+      }
+      if !_storage._problem.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 12)
+      }
+      if !_storage._nextStep.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._nextStep, fieldNumber: 13)
+      }
+      if !_storage._cause.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._cause, fieldNumber: 14)
+      }
+      if !_storage._detail.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._detail, fieldNumber: 15)
+      }
+      if _storage._failures != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._failures, fieldNumber: 16)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_CertificateStatus, rhs: Warren_V1_CertificateStatus) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._names != rhs_storage._names {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._dns != rhs_storage._dns {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._expiresAt != rhs_storage._expiresAt {return false}
+        if _storage._nextOrderAt != rhs_storage._nextOrderAt {return false}
+        if _storage._issuer != rhs_storage._issuer {return false}
+        if _storage._serial != rhs_storage._serial {return false}
+        if _storage._hosts != rhs_storage._hosts {return false}
+        if _storage._problem != rhs_storage._problem {return false}
+        if _storage._nextStep != rhs_storage._nextStep {return false}
+        if _storage._cause != rhs_storage._cause {return false}
+        if _storage._detail != rhs_storage._detail {return false}
+        if _storage._failures != rhs_storage._failures {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0\u{1}names\0\u{1}dns\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._dns) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 1)
+    }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 2)
+    }
+    try { if let v = self._dns {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddCertificateRequest, rhs: Warren_V1_AddCertificateRequest) -> Bool {
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs._dns != rhs._dns {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_AddCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddCertificateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._certificate) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._certificate {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_AddCertificateResponse, rhs: Warren_V1_AddCertificateResponse) -> Bool {
+    if lhs._certificate != rhs._certificate {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ImportCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImportCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0\u{1}chain\0\u{1}key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.chain) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 1)
+    }
+    if !self.chain.isEmpty {
+      try visitor.visitSingularBytesField(value: self.chain, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImportCertificateRequest, rhs: Warren_V1_ImportCertificateRequest) -> Bool {
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.chain != rhs.chain {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ImportCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImportCertificateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0\u{1}warnings\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._certificate) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._certificate {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ImportCertificateResponse, rhs: Warren_V1_ImportCertificateResponse) -> Bool {
+    if lhs._certificate != rhs._certificate {return false}
+    if lhs.warnings != rhs.warnings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListCertificatesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListCertificatesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._page {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListCertificatesRequest, rhs: Warren_V1_ListCertificatesRequest) -> Bool {
+    if lhs._page != rhs._page {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ListCertificatesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListCertificatesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificates\0\u{3}next_page_token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.certificates) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.certificates.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.certificates, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ListCertificatesResponse, rhs: Warren_V1_ListCertificatesResponse) -> Bool {
+    if lhs.certificates != rhs.certificates {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RenewCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RenewCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0\u{1}name\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RenewCertificateRequest, rhs: Warren_V1_RenewCertificateRequest) -> Bool {
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RenewCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RenewCertificateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._certificate) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._certificate {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RenewCertificateResponse, rhs: Warren_V1_RenewCertificateResponse) -> Bool {
+    if lhs._certificate != rhs._certificate {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteCertificateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteCertificateRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}request_id\0\u{1}name\0\u{1}force\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.force) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if self.force != false {
+      try visitor.visitSingularBoolField(value: self.force, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteCertificateRequest, rhs: Warren_V1_DeleteCertificateRequest) -> Bool {
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.force != rhs.force {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeleteCertificateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteCertificateResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeleteCertificateResponse, rhs: Warren_V1_DeleteCertificateResponse) -> Bool {
+    if lhs.id != rhs.id {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

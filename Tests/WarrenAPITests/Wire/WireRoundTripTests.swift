@@ -20,6 +20,8 @@ struct WireRoundTripTests {
     WireKind({ $0.imageRecord() }, wire: { $0.wire }, model: { ImageRecord(wire: $0) }),
     WireKind({ $0.request() }, wire: { $0.wire }, model: { try RequestRecord(wire: $0) }),
     WireKind({ $0.alertReceiver() }, wire: { $0.wire }, model: { try AlertReceiver(wire: $0) }),
+    WireKind({ $0.ingressCertificate() }, wire: { $0.wire }, model: { try IngressCertificate(wire: $0) }),
+    WireKind({ $0.acmeAccount() }, wire: { $0.wire }, model: { ACMEAccount(wire: $0) }),
     WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
     WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
     WireKind({ $0.backupDestination() }, wire: { $0.wire }, model: { BackupDestination(wire: $0) }),
@@ -170,6 +172,7 @@ struct WireRoundTripTests {
     same([Finding.Severity.info, .warning], Warren_V1_Severity.self)
     same(Condition.Severity.allCases, Warren_V1_ConditionSeverity.self)
     same(AlertReceiver.Format.allCases, Warren_V1_AlertFormat.self)
+    same(IngressCertificate.Source.allCases, Warren_V1_CertificateSource.self)
     same(RandomModel.operationKinds, Warren_V1_OperationKind.self)
     same(RandomModel.operationStates, Warren_V1_OperationState.self)
     same(RandomModel.operationSteps, Warren_V1_OperationStep.self)

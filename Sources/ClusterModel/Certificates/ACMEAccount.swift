@@ -1,0 +1,29 @@
+/// The cluster's key at ACME servers. There is at most one.
+package struct ACMEAccount: Hashable, Sendable, Identifiable {
+  /// An order that still counts towards a server's rate limits.
+  package struct Order: Hashable, Sendable {
+    package var names: [String]
+    package var server: String
+    package var startedAt: Timestamp
+    /// Of the certificate. Nil if the order failed, or its result is unknown.
+    package var lifetime: Duration?
+
+    package init(names: [String], server: String, startedAt: Timestamp) {
+      self.names = names
+      self.server = server
+      self.startedAt = startedAt
+    }
+  }
+
+  package var id: Identifier<ACMEAccount>
+  package var meta = Meta()
+  package var email = ""
+  package var sealedKey: [UInt8] = []
+  /// Of the public key (RFC 7638).
+  package var thumbprint = ""
+  /// Kept here, so that deleting a certificate does not reset its limits.
+  package var orders: [Order] = []
+  package var unknown = UnknownFields()
+
+  package init(id: ID) { self.id = id }
+}
