@@ -203,8 +203,8 @@ let package = Package(
       "Worker",
       [
         "ClusterModel", "ClusterSecurity", "Containerd", "DockerAPI", "GRPCSupport", "HealthProbes", "HostNetwork", "OCI",
-        "FileCopy", "Listeners", "Orchestration", "Restic", "VolumeStorage", "WarrenAPI", "WarrenProto",
-        .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
+        "FileCopy", "Listeners", "Orchestration", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto",
+        .crypto, .grdb, .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .protobuf,
         "HTTPServing", .httpTypes, .hummingbird,
       ]),
 
@@ -314,7 +314,11 @@ let package = Package(
       ]),
     tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
     tests(
-      "WorkerTests", ["Worker", "ClusterModel", "DockerAPI", "HostNetwork", "TestKit", .grdb, .logging, .nioConcurrency]),
+      "WorkerTests",
+      [
+        "Worker", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
+        .grdb, .logging, .nioConcurrency,
+      ]),
     tests(
       "WarrenCommandsTests",
       [

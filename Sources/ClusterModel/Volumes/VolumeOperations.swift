@@ -2,6 +2,8 @@
 package protocol VolumeOperations: RestoreOperations {
   /// Nil for a node that makes no backups.
   var backups: (any BackupOperations)? { get }
+  /// Nil for a node that keeps no standbys.
+  var replicas: (any ReplicaOperations)? { get }
 
   /// - Parameter data: only this one; nil for all.
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy]

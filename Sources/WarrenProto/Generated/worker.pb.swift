@@ -1152,6 +1152,31 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .listBackupRecords(newValue)}
   }
 
+  /// These need feature level 10.
+  package var listReplicas: Warren_V1_ReplicaListing {
+    get {
+      if case .listReplicas(let v)? = request {return v}
+      return Warren_V1_ReplicaListing()
+    }
+    set {request = .listReplicas(newValue)}
+  }
+
+  package var syncReplica: Warren_V1_ReplicaSync {
+    get {
+      if case .syncReplica(let v)? = request {return v}
+      return Warren_V1_ReplicaSync()
+    }
+    set {request = .syncReplica(newValue)}
+  }
+
+  package var promoteReplica: Warren_V1_ReplicaPromotion {
+    get {
+      if case .promoteReplica(let v)? = request {return v}
+      return Warren_V1_ReplicaPromotion()
+    }
+    set {request = .promoteReplica(newValue)}
+  }
+
   /// These need feature level 8. Their task is an id.
   package var copyFrom: Warren_V1_CopyFromTaskRequest {
     get {
@@ -1250,6 +1275,10 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case probeRepository(Warren_V1_BackupAccess)
     case runBackup(Warren_V1_BackupPlan)
     case listBackupRecords(Warren_V1_ListBackupsRequest)
+    /// These need feature level 10.
+    case listReplicas(Warren_V1_ReplicaListing)
+    case syncReplica(Warren_V1_ReplicaSync)
+    case promoteReplica(Warren_V1_ReplicaPromotion)
     /// These need feature level 8. Their task is an id.
     case copyFrom(Warren_V1_CopyFromTaskRequest)
     /// the archive is the input
@@ -1407,6 +1436,147 @@ package nonisolated struct Warren_V1_FetchProgress: Sendable {
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+package nonisolated struct Warren_V1_ReplicaListing: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ReplicaSync: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var groupID: String = String()
+
+  package var generation: UInt64 = 0
+
+  /// wait until no container writes to the data
+  package var isFinal: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_ReplicaPromotion: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var groupID: String = String()
+
+  package var epoch: UInt64 = 0
+
+  /// by the data id on the primary
+  package var volumes: Dictionary<String,Warren_V1_Volume> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// A whole copy of a group's data on the standby's node.
+package nonisolated struct Warren_V1_Replica: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var epoch: UInt64 = 0
+
+  package var generation: UInt64 = 0
+
+  package var fenced: Bool = false
+
+  package var dataIds: [String] = []
+
+  package var fileDataIds: [String] = []
+
+  package var sizeBytes: Int64 = 0
+
+  package var confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_confirmedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_confirmedAt = newValue}
+  }
+  /// Returns true if `confirmedAt` has been explicitly set.
+  package var hasConfirmedAt: Bool {self._confirmedAt != nil}
+  /// Clears the value of `confirmedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearConfirmedAt() {self._confirmedAt = nil}
+
+  package var age: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_age ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_age = newValue}
+  }
+  /// Returns true if `age` has been explicitly set.
+  package var hasAge: Bool {self._age != nil}
+  /// Clears the value of `age`. Subsequent reads from it will return its default value.
+  package mutating func clearAge() {self._age = nil}
+
+  /// the node has booted since confirmed_at
+  package var ageEstimated: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _confirmedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var groupID: String {
+    get {_storage._groupID}
+    set {_uniqueStorage()._groupID = newValue}
+  }
+
+  package var replica: Warren_V1_Replica {
+    get {_storage._replica ?? Warren_V1_Replica()}
+    set {_uniqueStorage()._replica = newValue}
+  }
+  /// Returns true if `replica` has been explicitly set.
+  package var hasReplica: Bool {_storage._replica != nil}
+  /// Clears the value of `replica`. Subsequent reads from it will return its default value.
+  package mutating func clearReplica() {_uniqueStorage()._replica = nil}
+
+  /// From the primary.
+  package var problem: String {
+    get {_storage._problem}
+    set {_uniqueStorage()._problem = newValue}
+  }
+
+  package var progress: Warren_V1_FetchProgress {
+    get {_storage._progress ?? Warren_V1_FetchProgress()}
+    set {_uniqueStorage()._progress = newValue}
+  }
+  /// Returns true if `progress` has been explicitly set.
+  package var hasProgress: Bool {_storage._progress != nil}
+  /// Clears the value of `progress`. Subsequent reads from it will return its default value.
+  package mutating func clearProgress() {_uniqueStorage()._progress = nil}
+
+  package var frozenFor: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._frozenFor ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._frozenFor = newValue}
+  }
+  /// Returns true if `frozenFor` has been explicitly set.
+  package var hasFrozenFor: Bool {_storage._frozenFor != nil}
+  /// Clears the value of `frozenFor`. Subsequent reads from it will return its default value.
+  package mutating func clearFrozenFor() {_uniqueStorage()._frozenFor = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_PathSwitch: Sendable {
@@ -1703,6 +1873,22 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .backupRecord(newValue)}
   }
 
+  package var replicaStatus: Warren_V1_ReplicaStatus {
+    get {
+      if case .replicaStatus(let v)? = output {return v}
+      return Warren_V1_ReplicaStatus()
+    }
+    set {output = .replicaStatus(newValue)}
+  }
+
+  package var promoted: Warren_V1_Replica {
+    get {
+      if case .promoted(let v)? = output {return v}
+      return Warren_V1_Replica()
+    }
+    set {output = .promoted(newValue)}
+  }
+
   package var synced: Warren_V1_FileSyncReport {
     get {
       if case .synced(let v)? = output {return v}
@@ -1802,6 +1988,8 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case checksum(String)
     case backupProgress(Warren_V1_BackupProgress)
     case backupRecord(Warren_V1_BackupRecord)
+    case replicaStatus(Warren_V1_ReplicaStatus)
+    case promoted(Warren_V1_Replica)
     case synced(Warren_V1_FileSyncReport)
     /// absent if there is none
     case syncBase(Warren_V1_FileTree)
@@ -3378,7 +3566,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}N\u{1}probe_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}0probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3791,6 +3979,45 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .listBackupRecords(v)
         }
       }()
+      case 110: try {
+        var v: Warren_V1_ReplicaListing?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .listReplicas(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .listReplicas(v)
+        }
+      }()
+      case 111: try {
+        var v: Warren_V1_ReplicaSync?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .syncReplica(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .syncReplica(v)
+        }
+      }()
+      case 112: try {
+        var v: Warren_V1_ReplicaPromotion?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .promoteReplica(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .promoteReplica(v)
+        }
+      }()
       case 160: try {
         var v: UInt32?
         try decoder.decodeSingularFixed32Field(value: &v)
@@ -3942,6 +4169,18 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .listBackupRecords?: try {
       guard case .listBackupRecords(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
+    }()
+    case .listReplicas?: try {
+      guard case .listReplicas(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 110)
+    }()
+    case .syncReplica?: try {
+      guard case .syncReplica(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
+    }()
+    case .promoteReplica?: try {
+      guard case .promoteReplica(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 112)
     }()
     case .probeAddress?: try {
       guard case .probeAddress(let v)? = self.request else { preconditionFailure() }
@@ -4187,6 +4426,277 @@ nonisolated extension Warren_V1_FetchProgress: SwiftProtobuf.Message, SwiftProto
   }
 }
 
+nonisolated extension Warren_V1_ReplicaListing: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReplicaListing"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ReplicaListing, rhs: Warren_V1_ReplicaListing) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ReplicaSync: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReplicaSync"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}generation\0\u{3}is_final\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.groupID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isFinal) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.groupID.isEmpty {
+      try visitor.visitSingularStringField(value: self.groupID, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
+    }
+    if self.isFinal != false {
+      try visitor.visitSingularBoolField(value: self.isFinal, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ReplicaSync, rhs: Warren_V1_ReplicaSync) -> Bool {
+    if lhs.groupID != rhs.groupID {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.isFinal != rhs.isFinal {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ReplicaPromotion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReplicaPromotion"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{1}volumes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.groupID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_Volume>.self, value: &self.volumes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.groupID.isEmpty {
+      try visitor.visitSingularStringField(value: self.groupID, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if !self.volumes.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_Volume>.self, value: self.volumes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ReplicaPromotion, rhs: Warren_V1_ReplicaPromotion) -> Bool {
+    if lhs.groupID != rhs.groupID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Replica"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}generation\0\u{1}fenced\0\u{3}data_ids\0\u{3}file_data_ids\0\u{3}size_bytes\0\u{3}confirmed_at\0\u{1}age\0\u{3}age_estimated\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.fenced) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.dataIds) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.fileDataIds) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._confirmedAt) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._age) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.ageEstimated) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
+    }
+    if self.fenced != false {
+      try visitor.visitSingularBoolField(value: self.fenced, fieldNumber: 3)
+    }
+    if !self.dataIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.dataIds, fieldNumber: 4)
+    }
+    if !self.fileDataIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.fileDataIds, fieldNumber: 5)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 6)
+    }
+    try { if let v = self._confirmedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._age {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    if self.ageEstimated != false {
+      try visitor.visitSingularBoolField(value: self.ageEstimated, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Replica, rhs: Warren_V1_Replica) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.fenced != rhs.fenced {return false}
+    if lhs.dataIds != rhs.dataIds {return false}
+    if lhs.fileDataIds != rhs.fileDataIds {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs._confirmedAt != rhs._confirmedAt {return false}
+    if lhs._age != rhs._age {return false}
+    if lhs.ageEstimated != rhs.ageEstimated {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReplicaStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0")
+
+  fileprivate class _StorageClass {
+    var _groupID: String = String()
+    var _replica: Warren_V1_Replica? = nil
+    var _problem: String = String()
+    var _progress: Warren_V1_FetchProgress? = nil
+    var _frozenFor: SwiftProtobuf.Google_Protobuf_Duration? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _groupID = source._groupID
+      _replica = source._replica
+      _problem = source._problem
+      _progress = source._progress
+      _frozenFor = source._frozenFor
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._groupID) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._replica) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._frozenFor) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._groupID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._groupID, fieldNumber: 1)
+      }
+      try { if let v = _storage._replica {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._problem.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 3)
+      }
+      try { if let v = _storage._progress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._frozenFor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ReplicaStatus, rhs: Warren_V1_ReplicaStatus) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._groupID != rhs_storage._groupID {return false}
+        if _storage._replica != rhs_storage._replica {return false}
+        if _storage._problem != rhs_storage._problem {return false}
+        if _storage._progress != rhs_storage._progress {return false}
+        if _storage._frozenFor != rhs_storage._frozenFor {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_PathSwitch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PathSwitch"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_id\0\u{1}step\0")
@@ -4414,7 +4924,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}O\u{1}address_probe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}1address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4704,6 +5214,32 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .backupRecord(v)
         }
       }()
+      case 110: try {
+        var v: Warren_V1_ReplicaStatus?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .replicaStatus(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .replicaStatus(v)
+        }
+      }()
+      case 111: try {
+        var v: Warren_V1_Replica?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .promoted(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .promoted(v)
+        }
+      }()
       case 160: try {
         var v: Warren_V1_AddressProbe?
         var hadOneofValue = false
@@ -4823,6 +5359,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .backupRecord?: try {
       guard case .backupRecord(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
+    }()
+    case .replicaStatus?: try {
+      guard case .replicaStatus(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 110)
+    }()
+    case .promoted?: try {
+      guard case .promoted(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
     }()
     case .addressProbe?: try {
       guard case .addressProbe(let v)? = self.output else { preconditionFailure() }

@@ -89,6 +89,17 @@ struct OperationServer: Sendable {
       try await started(writer)
       let records = try await backups().backupRecords()
       for record in records { try await writer.write(.with { $0.backupRecord = record.wire }) }
+    case .listReplicas:
+      try await started(writer)
+      let statuses = try await replicas().listReplicas()
+      for status in statuses { try await writer.write(.with { $0.replicaStatus = status.wire }) }
+    case .syncReplica(let sync):
+      try await started(writer)
+      try await replicas().syncReplica(ReplicaSync(wire: sync), report: Self.progress(to: writer))
+    case .promoteReplica(let promotion):
+      try await started(writer)
+      let replica = try await replicas().promoteReplica(ReplicaPromotion(wire: promotion))
+      try await writer.write(.with { $0.promoted = replica.wire })
     case .listImages:
       try await started(writer)
       try await write(try await operations.listImages(), writer)
@@ -173,13 +184,7 @@ struct OperationServer: Sendable {
       try await operations.restoreVolume(volume.dataID)
     case .fetchSnapshot(let fetch):
       try await started(writer)
-      try await operations.fetchSnapshot(SnapshotFetch(wire: fetch)) { done, total in
-        try await writer.write(
-          .with {
-            $0.fetched.doneBytes = done
-            $0.fetched.totalBytes = total
-          })
-      }
+      try await operations.fetchSnapshot(SnapshotFetch(wire: fetch), report: Self.progress(to: writer))
     case .switchPath(let request):
       try await started(writer)
       let note = try await operations.switchPath(request.dataID, try PathSwitchStep(wire: request.step))
@@ -200,6 +205,21 @@ struct OperationServer: Sendable {
   private func backups() throws -> any BackupOperations {
     if let backups = operations?.backups { return backups }
     throw WarrenError(.unimplemented, "node \(node) makes no backups; upgrade Warren there")
+  }
+
+  private func replicas() throws -> any ReplicaOperations {
+    if let replicas = operations?.replicas { return replicas }
+    throw WarrenError(.unimplemented, "node \(node) keeps no standbys; upgrade Warren there")
+  }
+
+  private static func progress(to writer: Writer) -> FetchReport {
+    { done, total in
+      try await writer.write(
+        .with {
+          $0.fetched.doneBytes = done
+          $0.fetched.totalBytes = total
+        })
+    }
   }
 
   private func started(_ writer: Writer) async throws { try await writer.write(.with { $0.started = true }) }

@@ -1,0 +1,83 @@
+package import ClusterModel
+import SwiftProtobuf
+package import WarrenProto
+
+extension Replica {
+  package init(wire: Warren_V1_Replica) {
+    self.init(epoch: wire.epoch, generation: wire.generation)
+    isFenced = wire.fenced
+    dataIDs = Set(wire.dataIds)
+    fileDataIDs = Set(wire.fileDataIds)
+    sizeBytes = wire.sizeBytes
+    confirmedAt = Timestamp(wire: wire.confirmedAt)
+    age = Duration(wire: wire.age)
+    isAgeEstimated = wire.ageEstimated
+  }
+
+  package var wire: Warren_V1_Replica {
+    .with {
+      $0.epoch = epoch
+      $0.generation = generation
+      $0.fenced = isFenced
+      $0.dataIds = dataIDs.sorted()
+      $0.fileDataIds = fileDataIDs.sorted()
+      $0.sizeBytes = sizeBytes
+      $0.confirmedAt = confirmedAt.wire
+      $0.age = age.wire
+      $0.ageEstimated = isAgeEstimated
+    }
+  }
+}
+
+extension ReplicaStatus {
+  package init(wire: Warren_V1_ReplicaStatus) {
+    self.init(group: wire.groupID)
+    if wire.hasReplica { replica = Replica(wire: wire.replica) }
+    problem = wire.problem.clipped(toBytes: 1024)
+    if wire.hasProgress {
+      progress = Progress(doneBytes: wire.progress.doneBytes, totalBytes: wire.progress.totalBytes)
+    }
+    frozenFor = Duration(wire: wire.frozenFor)
+  }
+
+  package var wire: Warren_V1_ReplicaStatus {
+    .with {
+      $0.groupID = group
+      if let replica { $0.replica = replica.wire }
+      $0.problem = problem
+      if let progress {
+        $0.progress.doneBytes = progress.doneBytes
+        $0.progress.totalBytes = progress.totalBytes
+      }
+      $0.frozenFor = frozenFor.wire
+    }
+  }
+}
+
+extension ReplicaSync {
+  package init(wire: Warren_V1_ReplicaSync) {
+    self.init(group: wire.groupID, generation: wire.generation, isFinal: wire.isFinal)
+  }
+
+  package var wire: Warren_V1_ReplicaSync {
+    .with {
+      $0.groupID = group
+      $0.generation = generation
+      $0.isFinal = isFinal
+    }
+  }
+}
+
+extension ReplicaPromotion {
+  package init(wire: Warren_V1_ReplicaPromotion) {
+    self.init(group: wire.groupID, epoch: wire.epoch, volumes: wire.volumes.mapValues { VolumeCopy(wire: $0) })
+  }
+
+  package var wire: Warren_V1_ReplicaPromotion {
+    .with {
+      $0.groupID = group
+      $0.epoch = epoch
+      $0.volumes = volumes.mapValues(\.wire)
+    }
+  }
+}
