@@ -21,7 +21,8 @@ extension ManagerAPI {
       try transaction.view.refuseStartCycle(of: service)
       try transaction.view.checkFixedAddresses(of: service)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
-      return (service, try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction))
+      let data = try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction)
+      return (service, data + (try transaction.claimHosts(of: [id])))
     }
     let view = store.view
     return .with {
@@ -48,7 +49,8 @@ extension ManagerAPI {
       let previousReplicas = old.spec.mode.replicas
       try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
       let plan = dataPlan(survey, localNode: request.localNodeID)
-      return (new, previousReplicas, try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction))
+      let data = try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction)
+      return (new, previousReplicas, data + (try transaction.claimHosts(of: [old.id])))
     }
     let view = store.view
     return .with {
@@ -86,7 +88,9 @@ extension ManagerAPI {
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
       var plan = dataPlan(survey)
       plan.remakesPaths = false
-      return (service, isRollback ? try plan.apply(to: [service.id], in: &transaction) : [])
+      guard isRollback else { return (service, []) }
+      let data = try plan.apply(to: [service.id], in: &transaction)
+      return (service, data + (try transaction.claimHosts(of: [service.id])))
     }
     let view = store.view
     return .with {
@@ -102,6 +106,7 @@ extension ManagerAPI {
       var service = try transaction.view.findService(request.id)
       service.deleting = true
       try transaction.put(service)
+      try transaction.requireIngressProxy()
       try transaction.remember("DeleteService", requestID: request.requestID, object: service.id.rawValue)
       return service.id.rawValue
     }

@@ -57,6 +57,7 @@ struct DeployReport {
       }
       let changed = results.filter { !$0.wasNothing }.map(\.service)
       try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
+      await client.noteHTTPS(of: results.map(\.service), after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }
     }
     if isAtRest {

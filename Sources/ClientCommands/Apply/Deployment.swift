@@ -132,7 +132,7 @@ struct Deployment {
       try write(plan.preview)
     }
     for warning in plan.otherWarnings { Terminal.note(TextTable.singleLine("warning: \(warning)")) }
-    for finding in plan.findings where finding.kind == .portYielded { finding.printNote() }
+    for finding in plan.findings where finding.isAboutAccess { finding.printNote() }
     for finding in data where finding.severity == .warning { finding.printNote() }
     try await LocalFileSender(client: client, options: options).preview(plan, isText: isText)
   }

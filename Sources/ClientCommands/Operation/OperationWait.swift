@@ -142,6 +142,8 @@ extension ClusterOperation {
 }
 
 extension Finding {
+  var isAboutAccess: Bool { kind == .portYielded || kind == .notPublished }
+
   func printNote() {
     let place = position.isEmpty ? "" : "\(position): "
     Terminal.note(TextTable.singleLine("\(severity == .warning ? "warning" : "note"): \(place)\(text)"))
@@ -152,7 +154,7 @@ extension [Finding] {
   init(wire: [Warren_V1_Finding]) throws { self = try wire.map(Finding.init(wire:)) }
 
   func printAboutData() {
-    for finding in self where finding.isAboutData || finding.kind == .portYielded { finding.printNote() }
+    for finding in self where finding.isAboutData || finding.isAboutAccess { finding.printNote() }
   }
 }
 

@@ -55,7 +55,8 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       request.requestID = RequestRecord.ID.random().rawValue
       let answer = try await client.call { try await $0.createService(request, options: options.callOptions) }
       let service = answer.service
-      try [Finding](wire: answer.findings).printAboutData()
+      let findings = try [Finding](wire: answer.findings)
+      findings.printAboutData()
       if format.quiet, format.output == .table {
         Terminal.line(service.id)
       } else {
@@ -66,6 +67,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
         .wait(for: ServiceProgress(name: spec.name, goal: .running(replicas: spec.mode.replicas)))
       try await client.noteAnonymousVolumes(ofNew: service, options.callOptions)
+      await client.noteHTTPS(of: [service], after: findings, options.callOptions)
     }
   }
 

@@ -106,6 +106,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
       }
       if isRollout || spec != old.spec {
         try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
+        await client.noteHTTPS(of: [service], after: findings, options.callOptions)
       }
     }
     try report(service, from: old, replaced: isRollout)

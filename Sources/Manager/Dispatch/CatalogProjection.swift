@@ -33,12 +33,15 @@ extension StoreView {
   }
 
   /// Whether a proxy may still send to a task that is to stop, and has another to send to instead. Proxies choose services by label.
-  func lingers(_ task: ClusterTask) -> Bool {
+  func lingers(_ task: ClusterTask, reach: IngressReach) -> Bool {
     if task.run != nil { return false }
     guard task.desiredState != .running, task.status.isServing, let labels = service(task.serviceID)?.spec.labels,
-      labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
+      reach.contains(task.serviceID)
+        || labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
       tasks(ofService: task.serviceID).contains(where: { $0.desiredState == .running && $0.status.isServing })
     else { return false }
+    // The ingress stops sending at once, but its open requests need time to end.
+    if reach.contains(task.serviceID) { return true }
     let own = Set(task.spec.memberships.map(\.name))
     return services.contains { $0.spec.task.usesDockerAPI && $0.spec.task.memberships.contains { own.contains($0.name) } }
   }

@@ -62,6 +62,13 @@ extension Dispatcher {
     if isAnyExpected { expectAll(store.view) }
     guard let last = events.last?.index else { return }
     let view = store.view
+    // Before the tasks, so that a new proxy starts with its routes.
+    if events.contains(where: { $0.changes.contains { $0.affectsIngress(in: view) } }) {
+      let ingress = IngressProjection(view, sealer: sealer)
+      for node in sessions.keys where sessions[node]?.sendIngress(ingress, of: node, in: view) == true {
+        changes[node] = nil
+      }
+    }
     let shared = events.flatMap(\.changes).compactMap { NetworkChange($0, in: view) }
     let catalog = sessions.values.contains(where: \.hasCatalog) ? view.catalogChanges(events.flatMap(\.changes)) : Changes()
     for node in shared.isEmpty && catalog.isEmpty ? Array(changes.keys) : Array(sessions.keys) {

@@ -15,7 +15,7 @@ package actor Dispatcher {
   let clock: any Clock<Duration>
   let downAfter: Duration
   let logger: Logger
-  private let sealer: SecretSealer
+  let sealer: SecretSealer
 
   private let sessionCount = Gauge(label: "warren_worker_sessions")
   var sessions: [NodeID: WorkerSession] = [:] {

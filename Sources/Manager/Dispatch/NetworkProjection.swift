@@ -29,13 +29,13 @@ struct NetworkChange {
   /// What a node with tasks in these networks has to be told.
   /// - Parameter left: other networks of which it may still have records.
   static func filter(
-    _ changes: [NetworkChange], for networks: Set<String>, left: Set<String> = []
+    _ changes: [NetworkChange], for networks: Set<String>, left: Set<String> = [], reach: IngressReach = .init()
   ) -> Changes<NetworkRecord> {
     let sent = networks.union(left)
     var records: [String: NetworkRecord?] = [:]
     for change in changes {
-      guard let known = change.versions.first(where: { $0.isVisible(in: sent) }) else { continue }
-      records[known.id] = .some(change.latest.flatMap { $0.isVisible(in: networks) ? $0 : nil })
+      guard let known = change.versions.first(where: { reach.extend($0).isVisible(in: sent) }) else { continue }
+      records[known.id] = .some(change.latest.map(reach.extend).flatMap { $0.isVisible(in: networks) ? $0 : nil })
     }
     return Changes(updated: records.values.compactMap(\.self), removed: records.filter { $0.value == nil }.map(\.key))
   }
@@ -43,15 +43,17 @@ struct NetworkChange {
 
 extension StoreView {
   /// The whole view of the cluster network. Empty while that is off.
-  var networkRecords: [NetworkRecord] {
+  func networkRecords(reach: IngressReach) -> [NetworkRecord] {
     guard let range = cluster?.networkRecord else { return [] }
     let members = services.compactMap(\.networkRecord) + tasks.compactMap(\.networkRecord)
-    return [range] + nodes.compactMap(\.networkRecord) + networks.compactMap(\.networkRecord) + members
+    return [range] + nodes.compactMap(\.networkRecord) + networks.compactMap(\.networkRecord) + reach.records
+      + members.map(reach.extend)
   }
 
   /// The networks that the node has tasks in.
-  func networks(of node: NodeID) -> Set<String> {
-    Set(tasks(onNode: node).filter { $0.address != nil && !$0.status.state.isTerminal }.flatMap { $0.spec.memberships.map(\.name) })
+  func networks(of node: NodeID, reach: IngressReach) -> Set<String> {
+    let live = tasks(onNode: node).filter { $0.address != nil && !$0.status.state.isTerminal }
+    return Set(live.flatMap { $0.spec.memberships.map(\.name) + reach.networks(of: $0.serviceID) })
   }
 }
 

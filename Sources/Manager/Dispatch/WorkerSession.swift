@@ -30,6 +30,9 @@ struct WorkerSession {
   /// events, and then lacks records whose removal the worker has yet to be sent.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
+  /// What the network records that the worker has been sent were made with.
+  var reach = IngressReach()
+  var sentIngress: Set<IngressRecord> = []
   /// Opens the credentials in backup plans.
   var sealer = SecretSealer.unavailable
   var sentPlans: [BackupPlan] = []
@@ -40,8 +43,15 @@ struct WorkerSession {
     let state = NodeState(of: node, in: view)
     let tasks = readable(state.tasks, by: node, in: view)
     var assignment = Assignment.complete(tasks, secrets: grant(state.secrets, view).updated)
-    networks = (view.node(node)?.description.featureLevel ?? .base) >= .networks ? view.networks(of: node) : nil
-    if let networks { assignment.network.updated = view.networkRecords.filter { $0.isVisible(in: networks) } }
+    let ingress = IngressProjection(view, sealer: sealer)
+    reach = ingress.reach
+    assignment.ingress.updated = ingress.records(of: node, in: view)
+    sentIngress = Set(assignment.ingress.updated)
+    let hasNetworks = (view.node(node)?.description.featureLevel ?? .base) >= .networks
+    networks = hasNetworks ? view.networks(of: node, reach: reach) : nil
+    if let networks {
+      assignment.network.updated = view.networkRecords(reach: reach).filter { $0.isVisible(in: networks) }
+    }
     hasCatalog = view.needsCatalog(node)
     if hasCatalog { assignment.catalog.updated = view.catalogRecords }
     sentPlans = view.backupPlans(of: node, sealer: sealer)
@@ -59,17 +69,21 @@ struct WorkerSession {
     if changes != nil, hasCatalog != view.needsCatalog(node) { return sendAll(view, of: node) }
     toldUntil = max(toldUntil, index)
     var assignment = Assignment()
-    if let networks { assignment.network = NetworkChange.filter(shared, for: networks, left: Set(leftNetworks.keys)) }
+    if let networks {
+      assignment.network = NetworkChange.filter(shared, for: networks, left: Set(leftNetworks.keys), reach: reach)
+    }
     if hasCatalog { assignment.catalog = catalog }
     if let changes {
       assignment.tasks = Changes(updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
-      for (index, task) in assignment.tasks.updated.enumerated() { assignment.tasks.updated[index].lingers = view.lingers(task) }
+      for (index, task) in assignment.tasks.updated.enumerated() {
+        assignment.tasks.updated[index].lingers = view.lingers(task, reach: reach)
+      }
       let hasCredentials = changes.updated.values.contains { !$0.sealedVolumes.isEmpty }
       if !view.secrets.isEmpty || !granted.isEmpty || hasCredentials {
         assignment.secrets = grant(NodeState(of: node, in: view).secrets, view)
       }
       assignment.tasks.updated = readable(assignment.tasks.updated, by: node, in: view)
-      join(view.networks(of: node), view, adding: &assignment.network)
+      join(view.networks(of: node, reach: reach), view, adding: &assignment.network)
     }
     leftNetworks = leftNetworks.filter { $0.value > index }
     if assignment != Assignment() { send(assignment) }
@@ -86,12 +100,28 @@ struct WorkerSession {
     send(assignment)
   }
 
+  /// Sends the ingress records that have changed, or everything if the proxy's reach has.
+  /// - Returns: whether it sent everything.
+  mutating func sendIngress(_ ingress: IngressProjection, of node: NodeID, in view: StoreView) -> Bool {
+    guard ingress.reach == reach else {
+      sendAll(view, of: node)
+      return true
+    }
+    let records = ingress.records(of: node, in: view)
+    var assignment = Assignment()
+    assignment.ingress.updated = records.filter { !sentIngress.contains($0) }
+    assignment.ingress.removed = Set(sentIngress.map(\.id)).subtracting(records.map(\.id)).sorted()
+    sentIngress = Set(records)
+    if !assignment.ingress.isEmpty { send(assignment) }
+    return false
+  }
+
   /// Adds the records of the networks that the node has joined, and removes those of the ones that it has left.
   private mutating func join(_ new: Set<String>, _ view: StoreView, adding changes: inout Changes<NetworkRecord>) {
     guard let old = networks, old != new else { return }
     networks = new
     for name in old.subtracting(new) { leftNetworks[name] = view.index }
-    let differing = view.networkRecords.filter { $0.isVisible(in: old) != $0.isVisible(in: new) }
+    let differing = view.networkRecords(reach: reach).filter { $0.isVisible(in: old) != $0.isVisible(in: new) }
     // A worker applies removals first.
     changes.updated = changes.updated.filter { $0.isVisible(in: new) } + differing.filter { $0.isVisible(in: new) }
     changes.removed += differing.filter { !$0.isVisible(in: new) }.map(\.id)

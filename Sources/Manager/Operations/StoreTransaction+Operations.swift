@@ -23,6 +23,7 @@ extension StoreTransaction {
     }
     try syncStack(name)
     var stack = try view.findStack(name)
+    if name == IngressProxy.stack { try setIngress(nil) }
     stack.deleting = true
     try put(stack)
     var operation = ClusterOperation(id: .random(), kind: .deleteStack, subject: name)

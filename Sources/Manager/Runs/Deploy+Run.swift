@@ -32,6 +32,7 @@ extension Deploy {
       try Self.requireSameData(of: deployed, in: transaction)
       try transaction.put(deployed)
     }
+    _ = try transaction.claimHosts(of: [service.id])
     return RunTemplate(service: service, findings: findings.filter { $0.severity == .warning })
   }
 

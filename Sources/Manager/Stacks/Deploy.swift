@@ -108,6 +108,7 @@ package struct Deploy: Sendable {
   private func applyResolved(
     to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
   ) throws -> Outcome {
+    try transaction.checkDeploy(ofStack: stack, specs: specs)
     // While a manager is too old for stored stacks, a stack is only its label.
     let isStored = transaction.view.supports(.operations)
     if let stack, isStored { try transaction.prepareDeploy(ofStack: stack) }
@@ -128,6 +129,7 @@ package struct Deploy: Sendable {
       try transaction.view.refuseStartCycle(of: service)
       try transaction.view.checkFixedAddresses(of: service)
     }
+    outcome.findings += try transaction.claimHosts(of: outcome.services)
     for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
     guard isStored else { return outcome }
     let pruned = pruning == .nothing ? [] : undeclared

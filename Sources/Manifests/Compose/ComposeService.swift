@@ -57,7 +57,7 @@ struct ComposeService {
       let value = fields.first { $0.key == key }?.value
       if key == "networks" { try setNetworks(value) } else if let value { try Self.setters[key]?(&self, value) }
     }
-    try readSchedule(of: entry.value)
+    try readExtension(of: entry.value)
     try readBackups(of: entry.value)
     if let platform = try entry.value.field("platform")?.text(), platform.hasPrefix("linux/") {
       build?.arguments.append("--platform=\(platform)")

@@ -19,7 +19,16 @@ extension ServiceField {
     choice("endpoint-mode", "vip (the default), or dnsrr: its name resolves to its tasks' addresses.", ["vip": false, "dnsrr": true]) {
       $0.task.isRoundRobin = $1
     },
+    https,
   ]
+
+  static let https = list(
+    "https", "name[:port]", "Publish it through the ingress under this host name. The port is the container's.",
+    \.https, httpsName, identityName: "name", identity: \.host, parseIdentity: { try httpsName($0).host })
+
+  @Sendable private static func httpsName(_ text: String) throws -> HTTPSName {
+    do { return try HTTPSName(text) } catch { throw ValueError(error.message) }
+  }
 
   private static let modes: KeyValuePairs<String, TaskSpec.NetworkMode> = ["bridge": .bridge, "host": .host, "none": .none]
 

@@ -78,9 +78,12 @@ struct WorkerNode: Service {
       return try await WarrenClient.connected(to: socket) { try await $0.stub.loadFromPeer(image, on: nodeID) }
     }
     let warnings = TaskWarnings()
+    let dockerRoutes = DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current)
+    let ingress = IngressReconciler(
+      directory: network.configuration.runPath("ingress"), routes: dockerRoutes, now: { .now }, logger: logger)
     let catalog = CatalogReconciler(
       socket: KeptSocket(directory: network.configuration.runPath("docker")),
-      routes: DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current), warnings: warnings,
+      routes: dockerRoutes, warnings: warnings,
       now: { .now }, logger: logger)
     let runtime = ContainerdRuntime(
       configuration: place, client: client, containers: containers,
@@ -97,7 +100,8 @@ struct WorkerNode: Service {
       images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups, catalog: catalog,
       ownPorts: ownPorts,
       network: NetworkReconciler(
-        .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger))
+        .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),
+      ingress: [ingress])
     node.keys = keys
     node.memberID = member
     agent = Agent(

@@ -1,0 +1,23 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct IngressConfig: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "config", abstract: "Print the proxy's stack as a Compose file.",
+    discussion: example(
+      "warren ingress config >ingress.yaml", "warren ingress config -o json",
+      note: "You can edit the file and deploy it with 'warren stack deploy'. JSON also has the ingress's settings."))
+
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      let ingress = try await client.ingress(options.callOptions)
+      if !ingress.hasSettings { ingress.printProblems() }
+      try format.print(ingress, id: ingress.proxy.id, text: SafeText.lines(ingress.composeFile))
+    }
+  }
+}

@@ -1,0 +1,88 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct IngressEnable: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "enable", abstract: "Run the proxy on ports 80 and 443 of every node, or change its settings.",
+    discussion: example(
+      "warren ingress enable --email you@example.com", "warren ingress enable --constraint node.labels.edge==yes",
+      note: "Options that are left out keep their values. Enabling accepts the ACME server's terms of service."))
+
+  @Option(help: ArgumentHelp("Contact of the ACME account. Required the first time.", valueName: "address"))
+  var email: String?
+  @Option(help: ArgumentHelp("The ACME directory (default: Let's Encrypt).", valueName: "url"))
+  var acmeServer: String?
+  @Option(
+    help: ArgumentHelp("Root certificate of a private ACME server, as PEM; '' removes it.", valueName: "file"),
+    completion: .file())
+  var acmeCa: String?
+  @Option(help: ArgumentHelp("Run only where this holds (repeatable). Replaces earlier ones.", valueName: "expression"))
+  var constraint: [String] = []
+  @Flag(help: "Run on every node again.") var noConstraints = false
+  @Option(help: ArgumentHelp("An image of Traefik 3.7 or later (default: \(IngressProxy.defaultImage))."))
+  var image: String?
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func validate() throws {
+    if noConstraints, !constraint.isEmpty { throw ValidationError("give --constraint or --no-constraints, not both") }
+  }
+
+  func run() async throws {
+    let request = try request()
+    try await options.withClient { client in
+      let before = try await client.ingress(options.callOptions)
+      let response = try await client.call(needing: .availability) {
+        try await $0.enableIngress(request, options: options.callOptions)
+      }
+      for finding in try [Finding](wire: response.findings) { finding.printNote() }
+      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: false)
+      if before.proxy.spec != response.proxy.spec {
+        report.wayBack = before.hasProxy ? "warren stack rollback \(IngressProxy.stack)" : "warren ingress disable"
+      }
+      let result = ApplyResult(old: before.hasProxy ? before.proxy : nil, new: response.proxy)
+      try await report.finish([result], findings: [], operation: "")
+      if !waiting.detach { try await client.ingress(options.callOptions).printProblems() }
+      try format.print(response, id: response.proxy.id, text: text(response.settings))
+    }
+  }
+
+  private func request() throws -> Warren_V1_EnableIngressRequest {
+    var request = Warren_V1_EnableIngressRequest()
+    if let email { request.email = email }
+    if let acmeServer { request.acmeServer = acmeServer }
+    if let acmeCa { request.acmeCa = acmeCa.isEmpty ? "" : try Self.readCA(acmeCa) }
+    if let image { request.image = image }
+    request.constraints = constraint
+    request.clearConstraints_p = noConstraints
+    return request
+  }
+
+  private static func readCA(_ path: String) throws(WarrenError) -> String {
+    let what = "--acme-ca \(path.quoted) cannot be used"
+    let bytes: [UInt8]
+    // More than the manager accepts, so that it never takes a truncated file.
+    do { bytes = try InputFile.read(path, upTo: 1 << 20) } catch {
+      throw .invalid(what, String(cString: strerror(error.code)), "name a PEM file")
+    }
+    if bytes.isEmpty { throw .invalid(what, "the file is empty", "name a PEM file") }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
+  private func text(_ settings: Warren_V1_IngressSettings) -> String {
+    let lines = [
+      waiting.detach ? "Deploy of the ingress has begun" : "✓ Ingress enabled",
+      "  Email: \(settings.email)",
+      "  ACME server: \(settings.acmeServer)",
+      "  Image: \(settings.image)",
+      "  Nodes: \(settings.constraints.isEmpty ? "all" : settings.constraints.joined(separator: ", "))",
+    ]
+    return SafeText.lines(lines.joined(separator: "\n") + "\n")
+  }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct IngressList: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list", abstract: "List the host names with their services and certificates, and what is wrong.",
+    discussion: example("warren ingress list"), aliases: ["ls"])
+
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["HOST", "SERVICE", "PORT", "EXPIRES", "PROBLEM"]
+    static let emptyText = "No host names found"
+    let host: Warren_V1_IngressHost
+
+    var identifier: String { host.name }
+
+    var cells: [String] {
+      [
+        host.name, host.service, host.port == 0 ? "-" : "\(host.port)",
+        host.hasCertificateExpiresAt ? TimeText.rfc3339(host.certificateExpiresAt) : "-",
+        host.problem.isEmpty ? "-" : host.problem,
+      ]
+    }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      var shown: [String] = []
+      try await watching.poll {
+        let ingress = try await client.ingress(options.callOptions)
+        if exchange(&shown, with: ingress.problems) != ingress.problems { ingress.printProblems() }
+        return try Output.render(
+          ingress.hosts, rows: ingress.hosts.map(Row.init), format: format.output, quiet: format.quiet,
+          bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import ClusterModel
+import ClusterStore
+
+/// The ingress's part of the nodes' desired state. It is computed once for all nodes.
+struct IngressProjection {
+  private(set) var reach = IngressReach()
+  private var nodes: Set<NodeID> = []
+  private var shared: [IngressRecord] = []
+
+  init(_ view: StoreView, sealer: SecretSealer) {
+    guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
+    let published = view.publishedServices
+    reach = IngressReach(published, proxy: proxy.id)
+    nodes = view.ingressNodes
+    shared = published.compactMap(\.route).map(IngressRecord.route)
+  }
+
+  func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
+    nodes.contains(node) ? shared : []
+  }
+}
+
+extension StoreChange {
+  /// False for most changes of tasks, which are by far the most frequent.
+  func affectsIngress(in view: StoreView) -> Bool {
+    guard case .task(let old, let new) = self, let task = new ?? old else { return true }
+    if task.spec.isIngressProxy { return true }
+    // The evident port may be that of the image.
+    if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
+      return false
+    }
+    return view.service(task.serviceID)?.spec.mayBePublished == true
+  }
+}
+
+extension ServiceSpec {
+  var mayBePublished: Bool { !https.isEmpty || labels.keys.contains { $0.lowercased() == "traefik.enable" } }
+}

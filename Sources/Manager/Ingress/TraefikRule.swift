@@ -1,0 +1,30 @@
+import ClusterModel
+
+/// The rule of a Traefik router, as far as host names go.
+struct TraefikRule {
+  /// In the syntax of Traefik 3, where `Host` takes one name.
+  private(set) var text = ""
+  /// The valid names of its `Host` and `HostSNI` matchers that are not negated.
+  private(set) var hosts: [String] = []
+  /// Its other matchers, such as a path. Empty when it takes every request for its hosts.
+  private(set) var condition = ""
+
+  init(_ rule: String) {
+    var rest = rule[...]
+    for match in rule.matches(of: /(!\s{0,8})?([A-Za-z]{1,20})\(((?:`[^`]*`|"[^"]*"|[\s,])*+)\)/) {
+      text += rest[..<match.range.lowerBound]
+      rest = rest[match.range.upperBound...]
+      let matcher = match.2.lowercased()
+      let values = match.3.split { "`\",".contains($0) || $0.isWhitespace }
+      guard match.1 == nil, ["host", "hostsni"].contains(matcher) else {
+        if matcher != "pathprefix" || values != ["/"] { condition += "\(match.1 == nil ? "" : "!")\(matcher)\(values)" }
+        text += match.0
+        continue
+      }
+      hosts += values.compactMap { try? HostName.normalized(String($0)) }
+      let alternatives = values.map { "\(match.2)(`\($0)`)" }.joined(separator: " || ")
+      text += values.count > 1 ? "(\(alternatives))" : String(match.0)
+    }
+    text += rest
+  }
+}

@@ -1,0 +1,57 @@
+import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  /// Needs no request id: a repeated call changes nothing.
+  package func enableIngress(
+    request: Warren_V1_EnableIngressRequest, context: ServerContext
+  ) async throws -> Warren_V1_EnableIngressResponse {
+    let change = IngressChange(request, newID: newServiceID())
+    let findings = try await store.update { try change.apply(to: &$0, .init(sealer: sealer, now: store.now())) }
+    let view = store.view
+    return .with {
+      if let settings = view.ingressSettings { $0.settings = settings.wire }
+      if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
+      $0.findings = findings.map(\.wire)
+    }
+  }
+
+  package func disableIngress(
+    request: Warren_V1_DisableIngressRequest, context: ServerContext
+  ) async throws -> Warren_V1_DisableIngressResponse {
+    let operations = try await start("DisableIngress", requestID: request.requestID) { transaction in
+      try transaction.disableIngress().map { [$0] } ?? []
+    }
+    return .with { if let operation = operations.first { $0.operation = operation } }
+  }
+
+  package func getIngress(
+    request: Warren_V1_GetIngressRequest, context: ServerContext
+  ) async throws -> Warren_V1_GetIngressResponse {
+    let view = try await currentView()
+    let (page, next) = try Pager(request.page).page(view.declaredHosts, by: \.id) { answer($0, in: view) }
+    return try .with {
+      if let settings = view.ingressSettings { $0.settings = settings.wire }
+      if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
+      $0.composeFile = try IngressStack.composeFile(of: view.ingressProxy?.spec)
+      $0.problems = view.ingressProblems
+      $0.hosts = page
+      $0.nextPageToken = next
+    }
+  }
+
+  private func answer(_ host: IngressHost, in view: StoreView) -> Warren_V1_IngressHost {
+    .with {
+      $0.name = host.name
+      $0.service = host.service
+      $0.port = UInt32(host.port)
+      $0.fromLabels = host.isFromLabels
+      $0.problem = view.problem(of: host) ?? ""
+    }
+  }
+}

@@ -1,0 +1,28 @@
+import ClusterModel
+
+extension ComposeService {
+  /// The settings that Compose has no key for.
+  private static let extensionFields =
+    ServiceField.schedule + [ServiceField.https] + ServiceField.health.filter { $0.name != "image-healthcheck" }
+
+  /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
+  mutating func readExtension(of service: DocumentValue) throws {
+    guard let entries = try service.entries().first(where: { $0.key == "x-warren" })?.value.fields() else { return }
+    let key = { (name: String) in name.replacing("-", with: "_") }
+    let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key]
+    if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }
+    for field in Self.extensionFields {
+      guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
+      do {
+        if case .value(let parse) = field.shape { try entry.value.text(parse)(&spec) }
+        if case .list(let list) = field.shape { for change in try entry.value.texts(list.append) { try change(&spec) } }
+      } catch let error as FieldError {
+        throw DocumentError(entry.keyPlace, error.message(key))
+      }
+      // An unset variable must not turn a nightly job into a service that runs at once.
+      if spec.schedule == nil, ServiceField.schedule.contains(where: { $0.name == field.name }) {
+        throw entry.value.error("the schedule is empty; give one, or leave the key out")
+      }
+    }
+  }
+}

@@ -1,0 +1,19 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  /// With the host names of all pages.
+  package func ingress(_ options: CallOptions) async throws -> Warren_V1_GetIngressResponse {
+    var request = Warren_V1_GetIngressRequest()
+    var hosts: [Warren_V1_IngressHost] = []
+    while true {
+      var page = try await call(needing: .availability) { try await $0.getIngress(request, options: options) }
+      hosts += page.hosts
+      request.page.token = page.nextPageToken
+      guard page.nextPageToken.isEmpty else { continue }
+      page.hosts = hosts
+      return page
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package import ClusterModel
+package import DockerAPI
+package import Logging
+
+/// Gives the node's proxy its routes and certificates from the journal, and keeps them current while it runs.
+package actor IngressReconciler: NodeReconciler {
+  private let directory: ProxyDirectory
+  private let routes: DockerRoutes
+  private let clock: any Clock<Duration>
+  private let now: @Sendable () -> Timestamp
+  private let logger: Logger
+  private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private var records: [String: IngressRecord] = [:]
+  private var catalog: Catalog?
+  private var serving: Task<Void, Never>?
+
+  package init(
+    directory: String, routes: DockerRoutes, clock: any Clock<Duration> = .continuous,
+    now: @escaping @Sendable () -> Timestamp, logger: Logger
+  ) {
+    self.directory = ProxyDirectory(root: directory)
+    self.routes = routes
+    self.clock = clock
+    self.now = now
+    self.logger = logger
+  }
+
+  package func take(_ state: Assignment) async {
+    // A lost journal is empty and not complete. The running proxy then keeps what it has.
+    guard state.isComplete || !state.ingress.isEmpty else { return }
+    if state.isComplete { records = [:] }
+    for id in state.ingress.removed { records[id] = nil }
+    for record in state.ingress.updated { records[record.id] = record }
+    if !refresh() { failures.continuation.yield() }
+  }
+
+  /// Retries failed writes.
+  package func run() async {
+    for await _ in failures.stream {
+      var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
+      while (try? await clock.sleep(for: backoff.next())) != nil, !refresh() {}
+    }
+    serving?.cancel()
+    await serving?.value
+  }
+
+  /// A proxy whose directory was deleted would never see another change.
+  package func restore(_ running: [AdoptedContainer]) async throws -> Set<String> {
+    directory.exists ? [] : Set(running.map(\.container).filter(\.task.spec.isIngressProxy).map(\.id))
+  }
+
+  package nonisolated func prepare(
+    _ request: ContainerRequest, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    var inputs = request.inputs
+    if request.container.task.spec.isIngressProxy {
+      try await publish()
+      inputs.mounts.append(Mount(kind: .bind, source: directory.mounted, target: IngressProxy.directory, readOnly: true))
+    }
+    return try await create(inputs)
+  }
+
+  package func leave() async {
+    serving.take()?.cancel()
+    directory.remove()
+  }
+
+  /// Does nothing on a node that has had no proxy since it booted.
+  /// - Returns: false when it has to be tried again.
+  private func refresh() -> Bool {
+    do {
+      if directory.exists { try publish() }
+      return true
+    } catch {
+      logger.warning("ingress.not-configured", metadata: ["error": "\(error)"])
+      return false
+    }
+  }
+
+  private func publish() throws {
+    if !directory.exists { serving.take()?.cancel() }
+    let configuration = TraefikConfiguration(records.values)
+    catalog = configuration.catalog
+    try directory.write(try configuration.file())
+    guard serving == nil else { return }
+    let descriptor = try directory.listen()
+    let server = DockerServer(routes, logger: logger, now: now) { await self.catalog }
+    serving = Task { [logger] in
+      do { try await server.run(on: descriptor) } catch {
+        logger.error("ingress.docker-api-failed", metadata: ["error": "\(error)"])
+      }
+    }
+  }
+}

@@ -1,0 +1,39 @@
+import ClusterModel
+import Foundation
+import Listeners
+
+/// The files that the proxy has mounted. They hold private keys, so they belong under /run.
+struct ProxyDirectory {
+  /// Only root may enter it, which protects the files on the node.
+  let root: String
+
+  /// What the container sees. Any user of the container may read it.
+  var mounted: String { "\(root)/proxy" }
+  var exists: Bool { FileManager.default.fileExists(atPath: root) }
+
+  /// Replaces the configuration by a rename, unless it is the same.
+  func write(_ configuration: Data) throws {
+    let files = FileManager.default
+    let path = "\(mounted)/config/warren.yml"
+    if files.contents(atPath: path) == configuration { return }
+    for (directory, mode) in [(root, 0o700), (mounted, 0o755), ("\(mounted)/config", 0o755)] {
+      try files.createDirectory(atPath: directory, withIntermediateDirectories: true)
+      try files.setAttributes([.posixPermissions: mode], ofItemAtPath: directory)
+    }
+    // Outside the directory that Traefik watches.
+    let draft = "\(root)/draft"
+    try configuration.write(to: URL(filePath: draft))
+    guard chmod(draft, 0o644) == 0, rename(draft, path) == 0 else {
+      throw WarrenError(.internalError, "cannot write \(path); \(String(cString: strerror(errno))); see: warren doctor")
+    }
+  }
+
+  /// Opens the socket of the Docker API. While no daemon serves it, Traefik keeps its routes and tries again.
+  func listen() throws -> CInt {
+    let listener = try UnixListener(path: "\(mounted)/docker.sock", group: "root")
+    chmod(listener.path, 0o666)
+    return listener.descriptor
+  }
+
+  func remove() { try? FileManager.default.removeItem(atPath: root) }
+}
