@@ -10,6 +10,7 @@ package struct Assignment: Sendable, Equatable {
   package var ingress = Changes<IngressRecord>()
   package var catalog = Changes<CatalogRecord>()
   package var backups = Changes<BackupPlan>()
+  package var standbys = Changes<StandbyPlan>()
   package var tasks = Changes<ClusterTask>()
 
   package init() {}

@@ -70,6 +70,8 @@ package struct ServiceSpec: Hashable, Sendable {
   package var https: [HTTPSName] = []
   /// For the data that it writes, by mount target or `BackupPolicy.everyTarget`. A change restarts no task.
   package var backups: [String: BackupPolicy] = [:]
+  /// By mount target. A change restarts no task.
+  package var standbys: [String: StandbyPolicy] = [:]
   package var unknown = UnknownFields()
 
   package init(name: String, mode: Mode = .replicated(replicas: 1), task: TaskSpec) {

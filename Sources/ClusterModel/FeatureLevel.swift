@@ -77,6 +77,7 @@ extension TaskSpec {
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
     if !https.isEmpty { return .availability }
+    if !standbys.isEmpty { return .availability }
     if !backups.isEmpty { return .safeguards }
     if schedule != nil { return .commands }
     return max(task.requiredFeatureLevel, startsAfterCompletion.isEmpty ? .base : .stacks)

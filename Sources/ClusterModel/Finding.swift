@@ -30,6 +30,8 @@ package struct Finding: Hashable, Sendable {
     case dataFound
     /// Warren gives one of its own ports to the service.
     case portYielded = 30
+    /// What a standby covers, or why it would not help.
+    case standby = 100
     /// The ingress cannot serve one of its host names.
     case notPublished = 140
   }
@@ -58,6 +60,7 @@ package struct Finding: Hashable, Sendable {
     switch kind {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
     case .portYielded: .info
+    case .standby: .warning
     case .notPublished: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning

@@ -13,6 +13,7 @@ package indirect enum StoreChange: Sendable, Equatable {
   case secret(old: ClusterSecret?, new: ClusterSecret?)
   case secretValue(old: SecretValue?, new: SecretValue?)
   case volume(old: ClusterVolume?, new: ClusterVolume?)
+  case standbyGroup(old: StandbyGroup?, new: StandbyGroup?)
   case backupDestination(old: BackupDestination?, new: BackupDestination?)
   case backupRecord(old: BackupRecord?, new: BackupRecord?)
   case network(old: ClusterNetwork?, new: ClusterNetwork?)
@@ -35,6 +36,7 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .secret: .secret
     case .secretValue: .secretValue
     case .volume: .volume
+    case .standbyGroup: .standbyGroup
     case .backupDestination: .backupDestination
     case .backupRecord: .backupRecord
     case .network: .network

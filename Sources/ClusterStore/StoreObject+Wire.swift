@@ -26,6 +26,7 @@ extension Warren_V1_StoreChange.OneOf_Change {
       case .secret(let wire): return try ClusterSecret(wire: wire)
       case .secretValue(let wire): return SecretValue(wire: wire)
       case .volume(let wire): return try ClusterVolume(wire: wire)
+      case .standbyGroup(let wire): return try StandbyGroup(wire: wire)
       case .backupDestination(let wire): return BackupDestination(wire: wire)
       case .backupRecord(let wire): return BackupRecord(wire: wire)
       case .network(let wire): return ClusterNetwork(wire: wire)

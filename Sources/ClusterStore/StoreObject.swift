@@ -6,6 +6,7 @@ package import WarrenProto
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case cluster = 1, node, service, task, token, secret, volume, request, secretValue
   case network = 12, stack, stackDeploy, operation
+  case standbyGroup = 24
   case backupDestination = 21, backupRecord
   case image = 17
   case alert = 18
@@ -20,6 +21,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .token: JoinToken.self
     case .secret: ClusterSecret.self
     case .volume: ClusterVolume.self
+    case .standbyGroup: StandbyGroup.self
     case .backupDestination: BackupDestination.self
     case .backupRecord: BackupRecord.self
     case .request: RequestRecord.self
@@ -156,12 +158,21 @@ extension SecretValue: StoreObject {
   package var requiredFeatureLevel: FeatureLevel { .secrets }
 }
 
+extension StandbyGroup: StoreObject {
+  package static let objectKind = StoreObjectKind.standbyGroup
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.standbyGroups }
+  package static func change(old: Self?, new: Self?) -> StoreChange { .standbyGroup(old: old, new: new) }
+  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .standbyGroup(object.wire) }
+  package var requiredFeatureLevel: FeatureLevel { .availability }
+}
+
 extension ClusterVolume: StoreObject {
   package static let objectKind = StoreObjectKind.volume
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumeTable }
   package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
+    if standby != nil || declaredStandby != nil || superseded != nil { return .availability }
     if backup != nil || inheritedBackup != nil { return .safeguards }
     return isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes
   }

@@ -24,6 +24,7 @@ extension StoreView {
     message.secrets = sorted(secretTable).map(\.wire)
     message.secretValues = sorted(secretValueTable).map(\.wire)
     message.volumes = sorted(volumeTable).map(\.wire)
+    message.standbyGroups = sorted(standbyGroups).map(\.wire)
     message.backupDestinations = sorted(backupDestinations).map(\.wire)
     message.backupRecords = sorted(backupRecords).map(\.wire)
     message.networks = sorted(networkTable).map(\.wire)
@@ -61,6 +62,7 @@ extension StoreView {
       for wire in message.secrets { set(try ClusterSecret(wire: wire)) }
       for wire in message.secretValues { set(SecretValue(wire: wire)) }
       for wire in message.volumes { set(try ClusterVolume(wire: wire)) }
+      for wire in message.standbyGroups { set(try StandbyGroup(wire: wire)) }
       for wire in message.backupDestinations { set(BackupDestination(wire: wire)) }
       for wire in message.backupRecords { set(BackupRecord(wire: wire)) }
       for wire in message.networks { set(ClusterNetwork(wire: wire)) }

@@ -14,6 +14,7 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var secretTable = StoreTable<ClusterSecret>()
   package internal(set) var secretValueTable = StoreTable<SecretValue>()
   package internal(set) var volumeTable = StoreTable<ClusterVolume>()
+  package internal(set) var standbyGroups = StoreTable<StandbyGroup>()
   package internal(set) var backupDestinations = StoreTable<BackupDestination>()
   package internal(set) var backupRecords = StoreTable<BackupRecord>()
   package internal(set) var networkTable = StoreTable<ClusterNetwork>()

@@ -21,7 +21,7 @@ extension StoreEvent {
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
       case .certificate, .acmeAccount: []
-      case .backupDestination, .backupRecord: []
+      case .backupDestination, .backupRecord, .standbyGroup: []
       case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: []
       case .alert: []
       }

@@ -19,6 +19,7 @@ extension ServiceSpec {
     try validateHTTPS()
     try validateSchedule()
     for policy in backups.values { try policy.validate() }
+    for policy in standbys.values { try policy.validate() }
     try update.validate(of: "update")
     try rollback.validate(of: "rollback")
     for (kind, policy) in [("update", update), ("rollback", rollback)] where policy.monitor == .zero && task.readiness?.startPeriod == .zero {

@@ -58,6 +58,21 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
     }
   }
 
+  /// Marks the data that a failover left on the former node. It has the writes that were lost.
+  package struct Superseded: Hashable, Sendable {
+    /// The name of the volume whose data it was.
+    package var volume: String
+    package var at: Timestamp
+    /// The time of the copy that replaced it.
+    package var dataTime: Timestamp
+
+    package init(volume: String, at: Timestamp, dataTime: Timestamp) {
+      self.volume = volume
+      self.at = at
+      self.dataTime = dataTime
+    }
+  }
+
   /// Why no task may mount it. Unlike a `Transfer`, it outlasts a change of leader.
   package enum Hold: UInt8, Sendable {
     /// The cluster was restored without the machine that had the data.
@@ -100,6 +115,10 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   package var backup: BackupPolicy?
   /// From the service that last wrote to it, so that it holds while a stack is down.
   package var inheritedBackup: BackupPolicy?
+  package var standby: StandbyPolicy?
+  /// What its services last declared. When that changes, it replaces `standby`.
+  package var declaredStandby: StandbyPolicy?
+  package var superseded: Superseded?
   /// What becomes of it once no task uses it; nil keeps it.
   package var disposal: Disposal?
   package var unknown = UnknownFields()

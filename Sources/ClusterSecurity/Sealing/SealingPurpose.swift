@@ -11,6 +11,8 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let backupCredentials = SealingPurpose(text: "warren backup credentials")
   package static let ingressRecord = SealingPurpose(text: "warren ingress record")
   package static let backupPlan = SealingPurpose(text: "warren backup plan")
+  package static let standbyKey = SealingPurpose(text: "warren standby key")
+  package static let standbyPlan = SealingPurpose(text: "warren standby plan")
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
   /// Not bound to one volume, because a global service's volumes copy their options.
   package static let volumeOptions = SealingPurpose(text: "warren volume options")

@@ -23,7 +23,7 @@ extension StoreView {
       case .task(let old, let new) where (new ?? old)?.run != nil: continue
       case .task(let old, let new): records = [old, new, (new ?? old).flatMap { task($0.id) }].map { $0.map(CatalogRecord.init) }
       case .certificate, .acmeAccount: continue
-      case .backupDestination, .backupRecord: continue
+      case .backupDestination, .backupRecord, .standbyGroup: continue
       case .cluster, .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .operation, .request: continue
       case .image, .alert: continue
       }

@@ -62,6 +62,10 @@ extension Dispatcher {
     if isAnyExpected { expectAll(store.view) }
     guard let last = events.last?.index else { return }
     let view = store.view
+    // Before the tasks, which may need the lease of a plan.
+    if events.contains(where: { $0.changes.contains { [.standbyGroup, .volume].contains($0.kind) } }) {
+      for node in Array(sessions.keys) { sessions[node]?.sendStandbyPlans(view, of: node) }
+    }
     // Before the tasks, so that a new proxy starts with its routes.
     if events.contains(where: { $0.changes.contains { $0.affectsIngress(in: view) } }) {
       let ingress = IngressProjection(view, sealer: sealer)

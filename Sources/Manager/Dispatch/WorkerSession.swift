@@ -36,6 +36,7 @@ struct WorkerSession {
   /// Opens the credentials in backup plans.
   var sealer = SecretSealer.unavailable
   var sentPlans: [BackupPlan] = []
+  var sentStandbys: [StandbyPlan] = []
 
   mutating func sendAll(_ view: StoreView, of node: NodeID) {
     toldUntil = view.index
@@ -56,6 +57,8 @@ struct WorkerSession {
     if hasCatalog { assignment.catalog.updated = view.catalogRecords }
     sentPlans = view.backupPlans(of: node, sealer: sealer)
     assignment.backups.updated = sentPlans
+    sentStandbys = view.standbyPlans(of: node, sealer: sealer, sent: sentStandbys)
+    assignment.standbys.updated = sentStandbys
     send(assignment)
   }
 
@@ -87,6 +90,17 @@ struct WorkerSession {
     }
     leftNetworks = leftNetworks.filter { $0.value > index }
     if assignment != Assignment() { send(assignment) }
+  }
+
+  /// Sends the standby plans that have changed.
+  mutating func sendStandbyPlans(_ view: StoreView, of node: NodeID) {
+    let plans = view.standbyPlans(of: node, sealer: sealer, sent: sentStandbys)
+    if plans == sentStandbys { return }
+    var assignment = Assignment()
+    assignment.standbys.updated = plans.filter { !sentStandbys.contains($0) }
+    assignment.standbys.removed = Set(sentStandbys.map(\.id)).subtracting(plans.map(\.id)).sorted()
+    sentStandbys = plans
+    send(assignment)
   }
 
   /// Sends the backup plans that have changed.

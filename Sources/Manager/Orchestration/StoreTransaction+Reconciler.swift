@@ -45,7 +45,7 @@ extension StoreChange {
       old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
     case .volume(let old, let new): old?.placement != new?.placement
     case .certificate, .acmeAccount: false
-    case .backupDestination, .backupRecord: false
+    case .backupDestination, .backupRecord, .standbyGroup: false
     case .token, .secret, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: false
     case .alert: false
     }

@@ -55,6 +55,12 @@ extension Assignment {
       part.updatedBackups.append(message)
     }
     part.removedBackups = backups.removed
+    for plan in standbys.updated {
+      let message = plan.wire
+      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
+      part.updatedStandbys.append(message)
+    }
+    part.removedStandbys = standbys.removed
     for task in tasks.updated {
       let message = task.wire
       makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
@@ -93,6 +99,8 @@ package struct AssignmentAssembly: Sendable {
     assignment.catalog.removed += part.removedCatalog
     for plan in part.updatedBackups { assignment.backups.updated.append(try BackupPlan(wire: plan)) }
     assignment.backups.removed += part.removedBackups
+    for plan in part.updatedStandbys { assignment.standbys.updated.append(try StandbyPlan(wire: plan)) }
+    assignment.standbys.removed += part.removedStandbys
     for task in part.updated { assignment.tasks.updated.append(try ClusterTask(wire: task)) }
     assignment.tasks.removed += part.removed.map { TaskID($0) }
     guard part.more else { return assignment }

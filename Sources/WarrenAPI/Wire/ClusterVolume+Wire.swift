@@ -16,6 +16,9 @@ extension ClusterVolume {
     if wire.hasOrigin { origin = Origin(wire: wire.origin) }
     if wire.hasBackup { backup = try BackupPolicy(wire: wire.backup) }
     if wire.hasInheritedBackup { inheritedBackup = try BackupPolicy(wire: wire.inheritedBackup) }
+    if wire.hasStandby { standby = try StandbyPolicy(wire: wire.standby) }
+    if wire.hasDeclaredStandby { declaredStandby = try StandbyPolicy(wire: wire.declaredStandby) }
+    if wire.hasSuperseded { superseded = Superseded(wire: wire.superseded) }
     if wire.disposal != .unspecified {
       disposal = try Disposal(wire: wire.disposal, default: nil, field: "Volume.disposal")
     }
@@ -48,6 +51,9 @@ extension ClusterVolume {
     message.path = path
     if let backup { message.backup = backup.wire }
     if let inheritedBackup { message.inheritedBackup = inheritedBackup.wire }
+    if let standby { message.standby = standby.wire }
+    if let declaredStandby { message.declaredStandby = declaredStandby.wire }
+    if let superseded { message.superseded = superseded.wire }
     if let origin { message.origin = origin.wire }
     if let disposal { message.disposal = Warren_V1_Disposal(disposal) }
     message.sealedOptions = Data(options.sealed)

@@ -23,6 +23,7 @@ extension ServiceSpec {
     for name in wire.https { https.append(try HTTPSName(wire: name)) }
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
+    for (target, policy) in wire.standbys { standbys[target] = try StandbyPolicy(wire: policy) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -43,6 +44,7 @@ extension ServiceSpec {
     message.https = https.map(\.wire)
     if let schedule { message.schedule = schedule.wire }
     message.backups = backups.mapValues(\.wire)
+    message.standbys = standbys.mapValues(\.wire)
     message.restore(unknown)
     return message
   }

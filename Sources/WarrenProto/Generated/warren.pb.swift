@@ -842,6 +842,44 @@ package nonisolated enum Warren_V1_PeerPath: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+package nonisolated enum Warren_V1_FailoverMode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case manual // = 1
+  case auto // = 2
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .manual
+    case 2: self = .auto
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .manual: return 1
+    case .auto: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_FailoverMode] = [
+    .unspecified,
+    .manual,
+    .auto,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_BackupMethod: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -1014,6 +1052,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// a node has it, and the record now names that
   case dataFound // = 17
+  case standby // = 100
 
   /// Warren gives one of its own ports to the service
   case portYielded // = 30
@@ -1047,6 +1086,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 16: self = .dataShared
     case 17: self = .dataFound
     case 30: self = .portYielded
+    case 100: self = .standby
     case 140: self = .notPublished
     default: self = .UNRECOGNIZED(rawValue)
     }
@@ -1073,6 +1113,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .dataShared: return 16
     case .dataFound: return 17
     case .portYielded: return 30
+    case .standby: return 100
     case .notPublished: return 140
     case .UNRECOGNIZED(let i): return i
     }
@@ -1098,6 +1139,7 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .dataMissing,
     .dataShared,
     .dataFound,
+    .standby,
     .portYielded,
     .notPublished,
   ]
@@ -1448,6 +1490,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case token // = 5
   case secret // = 6
   case volume // = 7
+  case standbyGroup // = 24
   case backupDestination // = 21
   case backupRecord // = 22
   case request // = 8
@@ -1492,6 +1535,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 18: self = .alert
     case 21: self = .backupDestination
     case 22: self = .backupRecord
+    case 24: self = .standbyGroup
     case 25: self = .certificate
     case 26: self = .acmeAccount
     default: self = .UNRECOGNIZED(rawValue)
@@ -1520,6 +1564,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .alert: return 18
     case .backupDestination: return 21
     case .backupRecord: return 22
+    case .standbyGroup: return 24
     case .certificate: return 25
     case .acmeAccount: return 26
     case .UNRECOGNIZED(let i): return i
@@ -1536,6 +1581,7 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .token,
     .secret,
     .volume,
+    .standbyGroup,
     .backupDestination,
     .backupRecord,
     .request,
@@ -3038,6 +3084,12 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
   package var backups: Dictionary<String,Warren_V1_BackupPolicy> {
     get {_storage._backups}
     set {_uniqueStorage()._backups = newValue}
+  }
+
+  /// by mount target; needs feature level 10
+  package var standbys: Dictionary<String,Warren_V1_StandbyPolicy> {
+    get {_storage._standbys}
+    set {_uniqueStorage()._standbys = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4913,6 +4965,35 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
     set {_uniqueStorage()._sealedOptions = newValue}
   }
 
+  /// These need feature level 10.
+  package var standby: Warren_V1_StandbyPolicy {
+    get {_storage._standby ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._standby = newValue}
+  }
+  /// Returns true if `standby` has been explicitly set.
+  package var hasStandby: Bool {_storage._standby != nil}
+  /// Clears the value of `standby`. Subsequent reads from it will return its default value.
+  package mutating func clearStandby() {_uniqueStorage()._standby = nil}
+
+  /// what its services last said; a change of that replaces `standby`
+  package var declaredStandby: Warren_V1_StandbyPolicy {
+    get {_storage._declaredStandby ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._declaredStandby = newValue}
+  }
+  /// Returns true if `declaredStandby` has been explicitly set.
+  package var hasDeclaredStandby: Bool {_storage._declaredStandby != nil}
+  /// Clears the value of `declaredStandby`. Subsequent reads from it will return its default value.
+  package mutating func clearDeclaredStandby() {_uniqueStorage()._declaredStandby = nil}
+
+  package var superseded: Warren_V1_SupersededData {
+    get {_storage._superseded ?? Warren_V1_SupersededData()}
+    set {_uniqueStorage()._superseded = newValue}
+  }
+  /// Returns true if `superseded` has been explicitly set.
+  package var hasSuperseded: Bool {_storage._superseded != nil}
+  /// Clears the value of `superseded`. Subsequent reads from it will return its default value.
+  package mutating func clearSuperseded() {_uniqueStorage()._superseded = nil}
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -4965,6 +5046,323 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   package var hasLastBackupAt: Bool {_storage._lastBackupAt != nil}
   /// Clears the value of `lastBackupAt`. Subsequent reads from it will return its default value.
   package mutating func clearLastBackupAt() {_uniqueStorage()._lastBackupAt = nil}
+
+  package var standbyStatus: Warren_V1_StandbyStatus {
+    get {_storage._standbyStatus ?? Warren_V1_StandbyStatus()}
+    set {_uniqueStorage()._standbyStatus = newValue}
+  }
+  /// Returns true if `standbyStatus` has been explicitly set.
+  package var hasStandbyStatus: Bool {_storage._standbyStatus != nil}
+  /// Clears the value of `standbyStatus`. Subsequent reads from it will return its default value.
+  package mutating func clearStandbyStatus() {_uniqueStorage()._standbyStatus = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A standby is asynchronous: after a failover, writes since the last copy are lost.
+package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty = any node where its services may run
+  package var nodeID: String {
+    get {_nodeID ?? String()}
+    set {_nodeID = newValue}
+  }
+  /// Returns true if `nodeID` has been explicitly set.
+  package var hasNodeID: Bool {self._nodeID != nil}
+  /// Clears the value of `nodeID`. Subsequent reads from it will return its default value.
+  package mutating func clearNodeID() {self._nodeID = nil}
+
+  /// default 1m
+  package var interval: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_interval ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_interval = newValue}
+  }
+  /// Returns true if `interval` has been explicitly set.
+  package var hasInterval: Bool {self._interval != nil}
+  /// Clears the value of `interval`. Subsequent reads from it will return its default value.
+  package mutating func clearInterval() {self._interval = nil}
+
+  /// default manual
+  package var failover: Warren_V1_FailoverMode = .unspecified
+
+  /// an older standby is not promoted unattended; default 15m
+  package var maxLoss: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_maxLoss ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_maxLoss = newValue}
+  }
+  /// Returns true if `maxLoss` has been explicitly set.
+  package var hasMaxLoss: Bool {self._maxLoss != nil}
+  /// Clears the value of `maxLoss`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxLoss() {self._maxLoss = nil}
+
+  /// default 5s
+  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_maxFreeze = newValue}
+  }
+  /// Returns true if `maxFreeze` has been explicitly set.
+  package var hasMaxFreeze: Bool {self._maxFreeze != nil}
+  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxFreeze() {self._maxFreeze = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _nodeID: String? = nil
+  fileprivate var _interval: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _maxLoss: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// Volumes that are copied at one moment to one node, and fail over together.
+package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  package var meta: Warren_V1_Meta {
+    get {_storage._meta ?? Warren_V1_Meta()}
+    set {_uniqueStorage()._meta = newValue}
+  }
+  /// Returns true if `meta` has been explicitly set.
+  package var hasMeta: Bool {_storage._meta != nil}
+  /// Clears the value of `meta`. Subsequent reads from it will return its default value.
+  package mutating func clearMeta() {_uniqueStorage()._meta = nil}
+
+  /// data ids by volume id
+  package var members: Dictionary<String,String> {
+    get {_storage._members}
+    set {_uniqueStorage()._members = newValue}
+  }
+
+  package var policy: Warren_V1_StandbyPolicy {
+    get {_storage._policy ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._policy = newValue}
+  }
+  /// Returns true if `policy` has been explicitly set.
+  package var hasPolicy: Bool {_storage._policy != nil}
+  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+  package mutating func clearPolicy() {_uniqueStorage()._policy = nil}
+
+  package var primaryNodeID: String {
+    get {_storage._primaryNodeID}
+    set {_uniqueStorage()._primaryNodeID = newValue}
+  }
+
+  package var standbyNodeID: String {
+    get {_storage._standbyNodeID ?? String()}
+    set {_uniqueStorage()._standbyNodeID = newValue}
+  }
+  /// Returns true if `standbyNodeID` has been explicitly set.
+  package var hasStandbyNodeID: Bool {_storage._standbyNodeID != nil}
+  /// Clears the value of `standbyNodeID`. Subsequent reads from it will return its default value.
+  package mutating func clearStandbyNodeID() {_uniqueStorage()._standbyNodeID = nil}
+
+  /// grows when another node becomes the primary
+  package var epoch: UInt64 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
+
+  /// grows with each change of the nodes, the members or the failover mode
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
+
+  package var sealedKey: Data {
+    get {_storage._sealedKey}
+    set {_uniqueStorage()._sealedKey = newValue}
+  }
+
+  /// the operation that is promoting the standby
+  package var promotionID: String {
+    get {_storage._promotionID ?? String()}
+    set {_uniqueStorage()._promotionID = newValue}
+  }
+  /// Returns true if `promotionID` has been explicitly set.
+  package var hasPromotionID: Bool {_storage._promotionID != nil}
+  /// Clears the value of `promotionID`. Subsequent reads from it will return its default value.
+  package mutating func clearPromotionID() {_uniqueStorage()._promotionID = nil}
+
+  package var lastFailover: Warren_V1_FailoverRecord {
+    get {_storage._lastFailover ?? Warren_V1_FailoverRecord()}
+    set {_uniqueStorage()._lastFailover = newValue}
+  }
+  /// Returns true if `lastFailover` has been explicitly set.
+  package var hasLastFailover: Bool {_storage._lastFailover != nil}
+  /// Clears the value of `lastFailover`. Subsequent reads from it will return its default value.
+  package mutating func clearLastFailover() {_uniqueStorage()._lastFailover = nil}
+
+  /// the move for which alone it exists
+  package var moveID: String {
+    get {_storage._moveID ?? String()}
+    set {_uniqueStorage()._moveID = newValue}
+  }
+  /// Returns true if `moveID` has been explicitly set.
+  package var hasMoveID: Bool {_storage._moveID != nil}
+  /// Clears the value of `moveID`. Subsequent reads from it will return its default value.
+  package mutating func clearMoveID() {_uniqueStorage()._moveID = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Warren_V1_FailoverRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var at: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_at ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_at = newValue}
+  }
+  /// Returns true if `at` has been explicitly set.
+  package var hasAt: Bool {self._at != nil}
+  /// Clears the value of `at`. Subsequent reads from it will return its default value.
+  package mutating func clearAt() {self._at = nil}
+
+  package var fromNodeID: String = String()
+
+  package var toNodeID: String = String()
+
+  /// later writes were lost; absent for a switchover
+  package var dataTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_dataTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_dataTime = newValue}
+  }
+  /// Returns true if `dataTime` has been explicitly set.
+  package var hasDataTime: Bool {self._dataTime != nil}
+  /// Clears the value of `dataTime`. Subsequent reads from it will return its default value.
+  package mutating func clearDataTime() {self._dataTime = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// Marks the data that a failover left on the former node.
+package nonisolated struct Warren_V1_SupersededData: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var volumeName: String = String()
+
+  package var at: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_at ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_at = newValue}
+  }
+  /// Returns true if `at` has been explicitly set.
+  package var hasAt: Bool {self._at != nil}
+  /// Clears the value of `at`. Subsequent reads from it will return its default value.
+  package mutating func clearAt() {self._at = nil}
+
+  /// of the copy that replaced it
+  package var dataTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_dataTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_dataTime = newValue}
+  }
+  /// Returns true if `dataTime` has been explicitly set.
+  package var hasDataTime: Bool {self._dataTime != nil}
+  /// Clears the value of `dataTime`. Subsequent reads from it will return its default value.
+  package mutating func clearDataTime() {self._dataTime = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _at: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String {
+    get {_storage._nodeID}
+    set {_uniqueStorage()._nodeID = newValue}
+  }
+
+  /// ok, pending, failing, old, missing or promoting
+  package var state: String {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
+
+  /// the most that a failover would lose now; absent if no copy is known
+  package var age: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._age ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._age = newValue}
+  }
+  /// Returns true if `age` has been explicitly set.
+  package var hasAge: Bool {_storage._age != nil}
+  /// Clears the value of `age`. Subsequent reads from it will return its default value.
+  package mutating func clearAge() {_uniqueStorage()._age = nil}
+
+  /// for a state other than ok
+  package var reason: String {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
+
+  /// in effect
+  package var policy: Warren_V1_StandbyPolicy {
+    get {_storage._policy ?? Warren_V1_StandbyPolicy()}
+    set {_uniqueStorage()._policy = newValue}
+  }
+  /// Returns true if `policy` has been explicitly set.
+  package var hasPolicy: Bool {_storage._policy != nil}
+  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+  package mutating func clearPolicy() {_uniqueStorage()._policy = nil}
+
+  /// the names of all that fail over together
+  package var volumes: [String] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
+
+  /// why a failover would not work as it is set
+  package var failoverObstacle: String {
+    get {_storage._failoverObstacle}
+    set {_uniqueStorage()._failoverObstacle = newValue}
+  }
+
+  /// it would fail over unattended now
+  package var autoReady: Bool {
+    get {_storage._autoReady}
+    set {_uniqueStorage()._autoReady = newValue}
+  }
+
+  package var lastFailover: Warren_V1_FailoverRecord {
+    get {_storage._lastFailover ?? Warren_V1_FailoverRecord()}
+    set {_uniqueStorage()._lastFailover = newValue}
+  }
+  /// Returns true if `lastFailover` has been explicitly set.
+  package var hasLastFailover: Bool {_storage._lastFailover != nil}
+  /// Clears the value of `lastFailover`. Subsequent reads from it will return its default value.
+  package mutating func clearLastFailover() {_uniqueStorage()._lastFailover = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6507,6 +6905,14 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .volume(newValue)}
   }
 
+  package var standbyGroup: Warren_V1_StandbyGroup {
+    get {
+      if case .standbyGroup(let v)? = change {return v}
+      return Warren_V1_StandbyGroup()
+    }
+    set {change = .standbyGroup(newValue)}
+  }
+
   package var backupDestination: Warren_V1_BackupDestination {
     get {
       if case .backupDestination(let v)? = change {return v}
@@ -6630,6 +7036,7 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case token(Warren_V1_JoinToken)
     case secret(Warren_V1_Secret)
     case volume(Warren_V1_Volume)
+    case standbyGroup(Warren_V1_StandbyGroup)
     case backupDestination(Warren_V1_BackupDestination)
     case backupRecord(Warren_V1_BackupRecord)
     case request(Warren_V1_RequestRecord)
@@ -6718,6 +7125,11 @@ package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
   package var volumes: [Warren_V1_Volume] {
     get {_storage._volumes}
     set {_uniqueStorage()._volumes = newValue}
+  }
+
+  package var standbyGroups: [Warren_V1_StandbyGroup] {
+    get {_storage._standbyGroups}
+    set {_uniqueStorage()._standbyGroups = newValue}
   }
 
   package var backupDestinations: [Warren_V1_BackupDestination] {
@@ -10206,11 +10618,27 @@ package nonisolated struct Warren_V1_UpdateVolumeRequest: Sendable {
   /// Clears the value of `backup`. Subsequent reads from it will return its default value.
   package mutating func clearBackup() {self._backup = nil}
 
+  /// With one of these two, an absent `backup` is left as it is.
+  package var standby: Warren_V1_StandbyPolicy {
+    get {_standby ?? Warren_V1_StandbyPolicy()}
+    set {_standby = newValue}
+  }
+  /// Returns true if `standby` has been explicitly set.
+  package var hasStandby: Bool {self._standby != nil}
+  /// Clears the value of `standby`. Subsequent reads from it will return its default value.
+  package mutating func clearStandby() {self._standby = nil}
+
+  package var removeStandby: Bool = false
+
+  /// remove a standby although it may be the only copy
+  package var force: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _backup: Warren_V1_BackupPolicy? = nil
+  fileprivate var _standby: Warren_V1_StandbyPolicy? = nil
 }
 
 package nonisolated struct Warren_V1_UpdateVolumeResponse: Sendable {
@@ -10226,6 +10654,8 @@ package nonisolated struct Warren_V1_UpdateVolumeResponse: Sendable {
   package var hasVolume: Bool {self._volume != nil}
   /// Clears the value of `volume`. Subsequent reads from it will return its default value.
   package mutating func clearVolume() {self._volume = nil}
+
+  package var findings: [Warren_V1_Finding] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -12215,6 +12645,10 @@ nonisolated extension Warren_V1_PeerPath: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PEER_PATH_UNSPECIFIED\0\u{1}PEER_PATH_DIRECT\0\u{1}PEER_PATH_RELAYED\0\u{1}PEER_PATH_UNREACHABLE\0\u{1}PEER_PATH_IDLE\0")
 }
 
+nonisolated extension Warren_V1_FailoverMode: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILOVER_MODE_UNSPECIFIED\0\u{1}FAILOVER_MODE_MANUAL\0\u{1}FAILOVER_MODE_AUTO\0")
+}
+
 nonisolated extension Warren_V1_BackupMethod: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0BACKUP_METHOD_UNSPECIFIED\0\u{1}BACKUP_METHOD_OFF\0\u{1}BACKUP_METHOD_COPY\0\u{1}BACKUP_METHOD_LIVE\0\u{1}BACKUP_METHOD_COMMAND\0")
 }
@@ -12228,7 +12662,7 @@ nonisolated extension Warren_V1_Disposal: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}n\u{1}FINDING_KIND_NOT_PUBLISHED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}F\u{1}FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_ConditionSeverity: SwiftProtobuf._ProtoNameProviding {
@@ -12260,7 +12694,7 @@ nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding 
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0\u{2}\u{3}OBJECT_KIND_CERTIFICATE\0\u{1}OBJECT_KIND_ACME_ACCOUNT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0\u{2}\u{2}OBJECT_KIND_STANDBY_GROUP\0\u{1}OBJECT_KIND_CERTIFICATE\0\u{1}OBJECT_KIND_ACME_ACCOUNT\0")
 }
 
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
@@ -14000,7 +14434,7 @@ nonisolated extension Warren_V1_Rollout: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}w\u{1}https\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}O\u{1}standbys\0\u{2}(https\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -14015,6 +14449,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _schedule: Warren_V1_JobSchedule? = nil
     var _https: [Warren_V1_HTTPSName] = []
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
+    var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -14037,6 +14472,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _schedule = source._schedule
       _https = source._https
       _backups = source._backups
+      _standbys = source._standbys
     }
   }
 
@@ -14091,6 +14527,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._startsAfterStart) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._schedule) }()
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
+        case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
         default: break
         }
@@ -14145,6 +14582,9 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._backups.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: _storage._backups, fieldNumber: 21)
       }
+      if !_storage._standbys.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: _storage._standbys, fieldNumber: 100)
+      }
       if !_storage._https.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._https, fieldNumber: 140)
       }
@@ -14169,6 +14609,7 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._schedule != rhs_storage._schedule {return false}
         if _storage._https != rhs_storage._https {return false}
         if _storage._backups != rhs_storage._backups {return false}
+        if _storage._standbys != rhs_storage._standbys {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -16834,7 +17275,7 @@ nonisolated extension Warren_V1_Peer: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -16858,6 +17299,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _origin: Warren_V1_VolumeOrigin? = nil
     var _disposal: Warren_V1_Disposal = .unspecified
     var _sealedOptions: Data = Data()
+    var _standby: Warren_V1_StandbyPolicy? = nil
+    var _declaredStandby: Warren_V1_StandbyPolicy? = nil
+    var _superseded: Warren_V1_SupersededData? = nil
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
@@ -16865,6 +17309,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _deletedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _empty: Bool = false
     var _lastBackupAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _standbyStatus: Warren_V1_StandbyStatus? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -16896,6 +17341,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _origin = source._origin
       _disposal = source._disposal
       _sealedOptions = source._sealedOptions
+      _standby = source._standby
+      _declaredStandby = source._declaredStandby
+      _superseded = source._superseded
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
@@ -16903,6 +17351,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _deletedAt = source._deletedAt
       _empty = source._empty
       _lastBackupAt = source._lastBackupAt
+      _standbyStatus = source._standbyStatus
     }
   }
 
@@ -16949,6 +17398,10 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._lastBackupAt) }()
         case 40: try { try decoder.decodeSingularBytesField(value: &_storage._sealedOptions) }()
         case 70: try { try decoder.decodeSingularEnumField(value: &_storage._hold) }()
+        case 100: try { try decoder.decodeSingularMessageField(value: &_storage._standby) }()
+        case 101: try { try decoder.decodeSingularMessageField(value: &_storage._declaredStandby) }()
+        case 102: try { try decoder.decodeSingularMessageField(value: &_storage._superseded) }()
+        case 103: try { try decoder.decodeSingularMessageField(value: &_storage._standbyStatus) }()
         default: break
         }
       }
@@ -17045,6 +17498,18 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._hold != .unspecified {
         try visitor.visitSingularEnumField(value: _storage._hold, fieldNumber: 70)
       }
+      try { if let v = _storage._standby {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+      } }()
+      try { if let v = _storage._declaredStandby {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 101)
+      } }()
+      try { if let v = _storage._superseded {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 102)
+      } }()
+      try { if let v = _storage._standbyStatus {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -17075,6 +17540,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._origin != rhs_storage._origin {return false}
         if _storage._disposal != rhs_storage._disposal {return false}
         if _storage._sealedOptions != rhs_storage._sealedOptions {return false}
+        if _storage._standby != rhs_storage._standby {return false}
+        if _storage._declaredStandby != rhs_storage._declaredStandby {return false}
+        if _storage._superseded != rhs_storage._superseded {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}
@@ -17082,6 +17550,427 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._deletedAt != rhs_storage._deletedAt {return false}
         if _storage._empty != rhs_storage._empty {return false}
         if _storage._lastBackupAt != rhs_storage._lastBackupAt {return false}
+        if _storage._standbyStatus != rhs_storage._standbyStatus {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyPolicy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._nodeID) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._interval) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.failover) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._maxLoss) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._nodeID {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._interval {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.failover != .unspecified {
+      try visitor.visitSingularEnumField(value: self.failover, fieldNumber: 3)
+    }
+    try { if let v = self._maxLoss {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._maxFreeze {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyPolicy, rhs: Warren_V1_StandbyPolicy) -> Bool {
+    if lhs._nodeID != rhs._nodeID {return false}
+    if lhs._interval != rhs._interval {return false}
+    if lhs.failover != rhs.failover {return false}
+    if lhs._maxLoss != rhs._maxLoss {return false}
+    if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _meta: Warren_V1_Meta? = nil
+    var _members: Dictionary<String,String> = [:]
+    var _policy: Warren_V1_StandbyPolicy? = nil
+    var _primaryNodeID: String = String()
+    var _standbyNodeID: String? = nil
+    var _epoch: UInt64 = 0
+    var _generation: UInt64 = 0
+    var _sealedKey: Data = Data()
+    var _promotionID: String? = nil
+    var _lastFailover: Warren_V1_FailoverRecord? = nil
+    var _moveID: String? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _meta = source._meta
+      _members = source._members
+      _policy = source._policy
+      _primaryNodeID = source._primaryNodeID
+      _standbyNodeID = source._standbyNodeID
+      _epoch = source._epoch
+      _generation = source._generation
+      _sealedKey = source._sealedKey
+      _promotionID = source._promotionID
+      _lastFailover = source._lastFailover
+      _moveID = source._moveID
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._meta) }()
+        case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._members) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._primaryNodeID) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._standbyNodeID) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 9: try { try decoder.decodeSingularBytesField(value: &_storage._sealedKey) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._promotionID) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailover) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._moveID) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._meta {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._members.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._members, fieldNumber: 3)
+      }
+      try { if let v = _storage._policy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._primaryNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._primaryNodeID, fieldNumber: 5)
+      }
+      try { if let v = _storage._standbyNodeID {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 7)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 8)
+      }
+      if !_storage._sealedKey.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sealedKey, fieldNumber: 9)
+      }
+      try { if let v = _storage._promotionID {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._lastFailover {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      try { if let v = _storage._moveID {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 12)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyGroup, rhs: Warren_V1_StandbyGroup) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._meta != rhs_storage._meta {return false}
+        if _storage._members != rhs_storage._members {return false}
+        if _storage._policy != rhs_storage._policy {return false}
+        if _storage._primaryNodeID != rhs_storage._primaryNodeID {return false}
+        if _storage._standbyNodeID != rhs_storage._standbyNodeID {return false}
+        if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._sealedKey != rhs_storage._sealedKey {return false}
+        if _storage._promotionID != rhs_storage._promotionID {return false}
+        if _storage._lastFailover != rhs_storage._lastFailover {return false}
+        if _storage._moveID != rhs_storage._moveID {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_FailoverRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FailoverRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{3}from_node_id\0\u{3}to_node_id\0\u{3}data_time\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._at) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.fromNodeID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.toNodeID) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._at {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.fromNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.fromNodeID, fieldNumber: 2)
+    }
+    if !self.toNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.toNodeID, fieldNumber: 3)
+    }
+    try { if let v = self._dataTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_FailoverRecord, rhs: Warren_V1_FailoverRecord) -> Bool {
+    if lhs._at != rhs._at {return false}
+    if lhs.fromNodeID != rhs.fromNodeID {return false}
+    if lhs.toNodeID != rhs.toNodeID {return false}
+    if lhs._dataTime != rhs._dataTime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SupersededData"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}volume_name\0\u{1}at\0\u{3}data_time\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.volumeName) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._at) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.volumeName.isEmpty {
+      try visitor.visitSingularStringField(value: self.volumeName, fieldNumber: 1)
+    }
+    try { if let v = self._at {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._dataTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_SupersededData, rhs: Warren_V1_SupersededData) -> Bool {
+    if lhs.volumeName != rhs.volumeName {return false}
+    if lhs._at != rhs._at {return false}
+    if lhs._dataTime != rhs._dataTime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0")
+
+  fileprivate class _StorageClass {
+    var _nodeID: String = String()
+    var _state: String = String()
+    var _age: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _reason: String = String()
+    var _policy: Warren_V1_StandbyPolicy? = nil
+    var _volumes: [String] = []
+    var _failoverObstacle: String = String()
+    var _autoReady: Bool = false
+    var _lastFailover: Warren_V1_FailoverRecord? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _nodeID = source._nodeID
+      _state = source._state
+      _age = source._age
+      _reason = source._reason
+      _policy = source._policy
+      _volumes = source._volumes
+      _failoverObstacle = source._failoverObstacle
+      _autoReady = source._autoReady
+      _lastFailover = source._lastFailover
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._nodeID) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._state) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._age) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
+        case 6: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._failoverObstacle) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._autoReady) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailover) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._nodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._nodeID, fieldNumber: 1)
+      }
+      if !_storage._state.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._state, fieldNumber: 2)
+      }
+      try { if let v = _storage._age {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._reason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reason, fieldNumber: 4)
+      }
+      try { if let v = _storage._policy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._volumes, fieldNumber: 6)
+      }
+      if !_storage._failoverObstacle.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._failoverObstacle, fieldNumber: 7)
+      }
+      if _storage._autoReady != false {
+        try visitor.visitSingularBoolField(value: _storage._autoReady, fieldNumber: 8)
+      }
+      try { if let v = _storage._lastFailover {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyStatus, rhs: Warren_V1_StandbyStatus) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._nodeID != rhs_storage._nodeID {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._age != rhs_storage._age {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._policy != rhs_storage._policy {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._failoverObstacle != rhs_storage._failoverObstacle {return false}
+        if _storage._autoReady != rhs_storage._autoReady {return false}
+        if _storage._lastFailover != rhs_storage._lastFailover {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -19609,7 +20498,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{2}\u{3}certificate\0\u{3}acme_account\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{4}\u{2}standby_group\0\u{1}certificate\0\u{3}acme_account\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19865,6 +20754,19 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .backupRecord(v)
         }
       }()
+      case 24: try {
+        var v: Warren_V1_StandbyGroup?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .standbyGroup(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .standbyGroup(v)
+        }
+      }()
       case 25: try {
         var v: Warren_V1_IngressCertificate?
         var hadOneofValue = false
@@ -19981,6 +20883,10 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .backupRecord(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
     }()
+    case .standbyGroup?: try {
+      guard case .standbyGroup(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+    }()
     case .certificate?: try {
       guard case .certificate(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 25)
@@ -20039,7 +20945,7 @@ nonisolated extension Warren_V1_ObjectReference: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0\u{2}\u{3}certificates\0\u{3}acme_accounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0\u{4}\u{2}standby_groups\0\u{1}certificates\0\u{3}acme_accounts\0")
 
   fileprivate class _StorageClass {
     var _format: UInt32 = 0
@@ -20051,6 +20957,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     var _tokens: [Warren_V1_JoinToken] = []
     var _secrets: [Warren_V1_Secret] = []
     var _volumes: [Warren_V1_Volume] = []
+    var _standbyGroups: [Warren_V1_StandbyGroup] = []
     var _backupDestinations: [Warren_V1_BackupDestination] = []
     var _backupRecords: [Warren_V1_BackupRecord] = []
     var _requests: [Warren_V1_RequestRecord] = []
@@ -20082,6 +20989,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       _tokens = source._tokens
       _secrets = source._secrets
       _volumes = source._volumes
+      _standbyGroups = source._standbyGroups
       _backupDestinations = source._backupDestinations
       _backupRecords = source._backupRecords
       _requests = source._requests
@@ -20131,6 +21039,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         case 18: try { try decoder.decodeRepeatedMessageField(value: &_storage._alertReceivers) }()
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupDestinations) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._backupRecords) }()
+        case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._standbyGroups) }()
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._certificates) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._acmeAccounts) }()
         default: break
@@ -20202,6 +21111,9 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       if !_storage._backupRecords.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._backupRecords, fieldNumber: 22)
       }
+      if !_storage._standbyGroups.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._standbyGroups, fieldNumber: 24)
+      }
       if !_storage._certificates.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._certificates, fieldNumber: 25)
       }
@@ -20226,6 +21138,7 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         if _storage._tokens != rhs_storage._tokens {return false}
         if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._standbyGroups != rhs_storage._standbyGroups {return false}
         if _storage._backupDestinations != rhs_storage._backupDestinations {return false}
         if _storage._backupRecords != rhs_storage._backupRecords {return false}
         if _storage._requests != rhs_storage._requests {return false}
@@ -26277,7 +27190,7 @@ nonisolated extension Warren_V1_UndeleteVolumeResponse: SwiftProtobuf.Message, S
 
 nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}backup\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}backup\0\u{2}b\u{1}standby\0\u{3}remove_standby\0\u{1}force\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -26287,6 +27200,9 @@ nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, Swif
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
+      case 100: try { try decoder.decodeSingularMessageField(value: &self._standby) }()
+      case 101: try { try decoder.decodeSingularBoolField(value: &self.removeStandby) }()
+      case 102: try { try decoder.decodeSingularBoolField(value: &self.force) }()
       default: break
       }
     }
@@ -26303,12 +27219,24 @@ nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, Swif
     try { if let v = self._backup {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._standby {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+    } }()
+    if self.removeStandby != false {
+      try visitor.visitSingularBoolField(value: self.removeStandby, fieldNumber: 101)
+    }
+    if self.force != false {
+      try visitor.visitSingularBoolField(value: self.force, fieldNumber: 102)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_UpdateVolumeRequest, rhs: Warren_V1_UpdateVolumeRequest) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs._backup != rhs._backup {return false}
+    if lhs._standby != rhs._standby {return false}
+    if lhs.removeStandby != rhs.removeStandby {return false}
+    if lhs.force != rhs.force {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -26316,7 +27244,7 @@ nonisolated extension Warren_V1_UpdateVolumeRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_UpdateVolumeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UpdateVolumeResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{2}c\u{1}findings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -26325,6 +27253,7 @@ nonisolated extension Warren_V1_UpdateVolumeResponse: SwiftProtobuf.Message, Swi
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
+      case 100: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
       default: break
       }
     }
@@ -26338,11 +27267,15 @@ nonisolated extension Warren_V1_UpdateVolumeResponse: SwiftProtobuf.Message, Swi
     try { if let v = self._volume {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 100)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_UpdateVolumeResponse, rhs: Warren_V1_UpdateVolumeResponse) -> Bool {
     if lhs._volume != rhs._volume {return false}
+    if lhs.findings != rhs.findings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -350,6 +350,10 @@ package nonisolated struct Warren_V1_AssignmentPart: Sendable {
 
   package var removedBackups: [String] = []
 
+  package var updatedStandbys: [Warren_V1_StandbyPlan] = []
+
+  package var removedStandbys: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -431,6 +435,32 @@ package nonisolated struct Warren_V1_BackupPlan: Sendable {
 
   fileprivate var _destination: Warren_V1_BackupDestination? = nil
   fileprivate var _access: Warren_V1_BackupAccess? = nil
+}
+
+/// What the two nodes of a standby group need, also without managers.
+package nonisolated struct Warren_V1_StandbyPlan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var group: Warren_V1_StandbyGroup {
+    get {_group ?? Warren_V1_StandbyGroup()}
+    set {_group = newValue}
+  }
+  /// Returns true if `group` has been explicitly set.
+  package var hasGroup: Bool {self._group != nil}
+  /// Clears the value of `group`. Subsequent reads from it will return its default value.
+  package mutating func clearGroup() {self._group = nil}
+
+  package var volumes: [Warren_V1_Volume] = []
+
+  package var key: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _group: Warren_V1_StandbyGroup? = nil
 }
 
 /// One entry of what a node needs for its ingress proxy. The worker's journal holds it sealed.
@@ -2441,7 +2471,7 @@ nonisolated extension Warren_V1_SessionOpened: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AssignmentPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0\u{4}\u{b}updated_backups\0\u{3}removed_backups\0\u{4}v\u{1}updated_ingress\0\u{3}removed_ingress\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}complete\0\u{1}updated\0\u{1}removed\0\u{1}more\0\u{3}updated_secrets\0\u{3}removed_secrets\0\u{3}updated_network\0\u{3}removed_network\0\u{3}updated_catalog\0\u{3}removed_catalog\0\u{4}\u{b}updated_backups\0\u{3}removed_backups\0\u{4}N\u{1}updated_standbys\0\u{3}removed_standbys\0\u{4}'updated_ingress\0\u{3}removed_ingress\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2461,6 +2491,8 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.removedCatalog) }()
       case 21: try { try decoder.decodeRepeatedMessageField(value: &self.updatedBackups) }()
       case 22: try { try decoder.decodeRepeatedStringField(value: &self.removedBackups) }()
+      case 100: try { try decoder.decodeRepeatedMessageField(value: &self.updatedStandbys) }()
+      case 101: try { try decoder.decodeRepeatedStringField(value: &self.removedStandbys) }()
       case 140: try { try decoder.decodeRepeatedMessageField(value: &self.updatedIngress) }()
       case 141: try { try decoder.decodeRepeatedStringField(value: &self.removedIngress) }()
       default: break
@@ -2505,6 +2537,12 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if !self.removedBackups.isEmpty {
       try visitor.visitRepeatedStringField(value: self.removedBackups, fieldNumber: 22)
     }
+    if !self.updatedStandbys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.updatedStandbys, fieldNumber: 100)
+    }
+    if !self.removedStandbys.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removedStandbys, fieldNumber: 101)
+    }
     if !self.updatedIngress.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.updatedIngress, fieldNumber: 140)
     }
@@ -2529,6 +2567,8 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
     if lhs.removedCatalog != rhs.removedCatalog {return false}
     if lhs.updatedBackups != rhs.updatedBackups {return false}
     if lhs.removedBackups != rhs.removedBackups {return false}
+    if lhs.updatedStandbys != rhs.updatedStandbys {return false}
+    if lhs.removedStandbys != rhs.removedStandbys {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2637,6 +2677,50 @@ nonisolated extension Warren_V1_BackupPlan.Item: SwiftProtobuf.Message, SwiftPro
     if lhs.stack != rhs.stack {return false}
     if lhs.service != rhs.service {return false}
     if lhs.group != rhs.group {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StandbyPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyPlan"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}volumes\0\u{1}key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._group) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._group {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyPlan, rhs: Warren_V1_StandbyPlan) -> Bool {
+    if lhs._group != rhs._group {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.key != rhs.key {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

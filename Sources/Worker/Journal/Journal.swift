@@ -61,6 +61,7 @@ package final class Journal: Sendable {
       try database.execute(sql: "CREATE TABLE backup_record (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
     }
     migrator.registerMigration("8") { database in
+      try database.execute(sql: "CREATE TABLE standby_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
       try database.execute(sql: "CREATE TABLE ingress (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
     }
     return migrator

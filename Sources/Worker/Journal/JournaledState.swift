@@ -11,6 +11,7 @@ struct JournaledState: Sendable {
   private let ingress: JournalTable<IngressRecord>
   private let catalog: JournalTable<CatalogRecord>
   private let backups: JournalTable<BackupPlan>
+  private let standbys: JournalTable<StandbyPlan>
   private let clock: any Clock<Duration>
   private let logger: Logger
   private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -46,6 +47,9 @@ struct JournaledState: Sendable {
     backups = JournalTable(
       "backups", logger: logger, read: { try await journal.backupPlans() },
       write: { try await journal.save(backupPlans: $0) })
+    standbys = JournalTable(
+      "standbys", logger: logger, read: { try await journal.standbyPlans() },
+      write: { try await journal.save(standbyPlans: $0) })
   }
 
   /// The journal's contents. Not marked complete: the journal may have been lost, so absence proves nothing.
@@ -59,6 +63,7 @@ struct JournaledState: Sendable {
     state.ingress.updated = try await journal.ingressRecords().records
     state.catalog.updated = try await journal.catalogRecords()
     state.backups.updated = try await journal.backupPlans().records
+    state.standbys.updated = try await journal.standbyPlans().records
     state.tasks.updated = try await journal.load().map(\.task)
     return state
   }
@@ -84,7 +89,8 @@ struct JournaledState: Sendable {
     let hasIngress = await ingress.save(assignment.ingress, isComplete: assignment.isComplete)
     let hasCatalog = await catalog.save(assignment.catalog, isComplete: assignment.isComplete)
     let hasBackups = await backups.save(assignment.backups, isComplete: assignment.isComplete)
-    return hasSecrets && hasNetwork && hasIngress && hasCatalog && hasBackups
+    let hasStandbys = await standbys.save(assignment.standbys, isComplete: assignment.isComplete)
+    return hasSecrets && hasNetwork && hasIngress && hasCatalog && hasBackups && hasStandbys
   }
 }
 

@@ -218,6 +218,7 @@ extension RandomModel {
     spec.schedule = optional { $0.schedule() }
     spec.https = list { $0.httpsName() }
     spec.backups[text()] = optional { $0.backupPolicy() }
+    spec.standbys[text()] = optional { $0.standbyPolicy() }
     spec.unknown = unknown()
     var value = ClusterService(id: ServiceID(text()), spec: spec)
     value.meta = meta()

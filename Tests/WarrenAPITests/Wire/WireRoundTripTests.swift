@@ -27,11 +27,14 @@ struct WireRoundTripTests {
     WireKind({ $0.backupDestination() }, wire: { $0.wire }, model: { BackupDestination(wire: $0) }),
     WireKind({ $0.backupRecord() }, wire: { $0.wire }, model: { BackupRecord(wire: $0) }),
     WireKind({ $0.backupPlan() }, wire: { $0.wire }, model: { try BackupPlan(wire: $0) }),
+    WireKind({ $0.standbyGroup() }, wire: { $0.wire }, model: { try StandbyGroup(wire: $0) }),
+    WireKind({ $0.standbyPlan() }, wire: { $0.wire }, model: { try StandbyPlan(wire: $0) }),
     WireKind({ $0.operation() }, wire: { $0.wire }, model: { try ClusterOperation(wire: $0) }),
 
     WireKind({ $0.nodeSecret() }, wire: { $0.wire }, model: { try NodeSecret(wire: $0) }),
     WireKind({ $0.networkRecord() }, wire: { $0.wire }, model: { NetworkRecord(wire: $0) }),
     WireKind({ $0.catalogRecord() }, wire: { $0.wire }, model: { CatalogRecord(wire: $0) }),
+    WireKind({ $0.ingressRecord() }, wire: { $0.wire }, model: { IngressRecord(wire: $0) }),
     WireKind({ $0.statusUpdate() }, wire: { $0.wire }, model: { try TaskStatusUpdate(wire: $0) }),
     WireKind({ $0.managerAddress() }, wire: { $0.wire }, model: { ManagerAddress(wire: $0) }),
     WireKind({ $0.registryLogin() }, wire: { $0.wire }, model: { RegistryLogin(wire: $0) }),
@@ -50,7 +53,7 @@ struct WireRoundTripTests {
     "Node.clock_problem", "Node.network_problem", "Service.tally", "Service.waiting_for", "Secret.services",
     "Network.services", "Network.range", "Volume.services", "Volume.size_bytes", "Volume.unknown", "Volume.missing",
     "Usage.name", "Usage.cpu_percent", "Usage.tasks", "Image.recorded_at",
-    "Volume.last_backup_at",
+    "Volume.last_backup_at", "Volume.standby_status",
     "Operation.progress", "Operation.done_bytes", "Operation.total_bytes", "StackDeploy.failed",
     "Volume.deleted_at", "Volume.empty",
     // It holds only what a node keeps of a volume. The round trip still compares that.
@@ -108,6 +111,7 @@ struct WireRoundTripTests {
       assignment.catalog = Changes(updated: random.list { $0.catalogRecord() }, removed: random.texts())
       assignment.ingress = Changes(updated: random.list { $0.ingressRecord() }, removed: random.texts())
       assignment.backups = Changes(updated: random.list { $0.backupPlan() }, removed: random.texts())
+      assignment.standbys = Changes(updated: random.list { $0.standbyPlan() }, removed: random.texts())
       let limit = random.pick([1, 200, 2000, 1 << 20])
       let parts = try assignment.wire(partBytes: limit)
       #expect(parts.count <= 1 || limit < 1 << 20)

@@ -1,0 +1,54 @@
+/// Volumes and paths that are copied at one moment to one node, and fail over together.
+package struct StandbyGroup: Hashable, Sendable, Identifiable {
+  /// The committed intent to promote the standby. No lease is granted while it is set.
+  package struct Promotion: Hashable, Sendable {
+    package var operation: ClusterOperation.ID
+
+    package init(operation: ClusterOperation.ID) { self.operation = operation }
+  }
+
+  package struct Failover: Hashable, Sendable {
+    package var at: Timestamp
+    package var from: NodeID
+    package var to: NodeID
+    /// Writes after this time were lost. Nil for a switchover, which loses none.
+    package var dataTime: Timestamp?
+
+    package init(at: Timestamp, from: NodeID, to: NodeID, dataTime: Timestamp?) {
+      self.at = at
+      self.from = from
+      self.to = to
+      self.dataTime = dataTime
+    }
+  }
+
+  package var id: Identifier<StandbyGroup>
+  package var meta = Meta()
+  /// The data id of each volume on the primary.
+  package var members: [VolumeID: String] = [:]
+  /// In effect: the strictest of its volumes' policies, but `manual` while a writer cannot be fenced.
+  package var policy = StandbyPolicy()
+  package var primary: NodeID
+  /// Nil while no node can take it.
+  package var standbyNode: NodeID?
+  /// Grows when another node becomes the primary.
+  package var epoch: UInt64 = 1
+  /// Grows with each change of the nodes, the members, their data ids or the failover mode.
+  package var generation: UInt64 = 1
+  /// The key with which its two nodes authenticate each other.
+  package var sealedKey: [UInt8] = []
+  package var promotion: Promotion?
+  package var lastFailover: Failover?
+  /// Set if it exists only to carry the data of this move.
+  package var move: ClusterOperation.ID?
+  package var unknown = UnknownFields()
+
+  package init(id: Identifier<StandbyGroup>, primary: NodeID) {
+    self.id = id
+    self.primary = primary
+  }
+
+  package var volumeIDs: [VolumeID] { members.keys.sorted() }
+}
+
+package typealias StandbyGroupID = Identifier<StandbyGroup>

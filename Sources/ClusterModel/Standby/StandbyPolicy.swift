@@ -1,0 +1,41 @@
+/// How a volume is copied to another node, and when that copy takes over.
+package struct StandbyPolicy: Hashable, Sendable {
+  package enum Failover: UInt8, Sendable, CaseIterable {
+    case manual = 1
+    case auto
+  }
+
+  /// Nil for any node where the volume's services may run.
+  package var node: NodeID?
+  package var interval = Duration.seconds(60)
+  package var failover = Failover.manual
+  /// An older standby is not promoted unattended.
+  package var maxLoss = Duration.seconds(15 * 60)
+  package var maxFreeze = Duration.seconds(5)
+
+  package init() {}
+
+  /// Shown wherever a standby is offered.
+  package static let lossWarning = "after a failover, writes since the last copy are lost"
+
+  package func validate() throws(WarrenError) {
+    func require(_ value: Duration, in range: ClosedRange<Duration>, _ name: String) throws(WarrenError) {
+      if range.contains(value) { return }
+      throw WarrenError(
+        .invalidArgument,
+        "the standby's \(name) of \(DurationText.format(value)) is out of range; give a duration from "
+          + "\(DurationText.format(range.lowerBound)) to \(DurationText.format(range.upperBound))")
+    }
+    try require(interval, in: .seconds(1)...(.seconds(7 * 24 * 3600)), "interval")
+    try require(maxLoss, in: .seconds(1)...(.seconds(365 * 24 * 3600)), "maximum loss")
+    try require(maxFreeze, in: .milliseconds(1)...(.seconds(600)), "maximum freeze")
+    if let node, !(1...253).contains(node.rawValue.utf8.count) {
+      throw WarrenError(.invalidArgument, "the standby's node is not a node's name; see 'warren node list'")
+    }
+    guard failover == .auto, maxLoss <= interval else { return }
+    throw WarrenError(
+      .invalidArgument,
+      "a standby that is copied every \(DurationText.format(interval)) gets older than its maximum loss of "
+        + "\(DurationText.format(maxLoss)), and would not fail over; copy more often, or raise the maximum loss")
+  }
+}

@@ -1,0 +1,106 @@
+package import ClusterModel
+import FoundationEssentials
+package import WarrenProto
+
+extension StandbyPolicy {
+  /// - Parameter base: supplies the fields that are absent.
+  package init(wire: Warren_V1_StandbyPolicy, base: StandbyPolicy = StandbyPolicy()) throws(WarrenError) {
+    self = base
+    if wire.hasNodeID { node = wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID) }
+    if wire.hasInterval { interval = Duration(wire: wire.interval) }
+    failover = try Failover(wire: wire.failover, default: base.failover, field: "StandbyPolicy.failover")
+    if wire.hasMaxLoss { maxLoss = Duration(wire: wire.maxLoss) }
+    if wire.hasMaxFreeze { maxFreeze = Duration(wire: wire.maxFreeze) }
+  }
+
+  package var wire: Warren_V1_StandbyPolicy {
+    .with {
+      if let node { $0.nodeID = node.rawValue }
+      $0.interval = interval.wire
+      $0.failover = Warren_V1_FailoverMode(failover)
+      $0.maxLoss = maxLoss.wire
+      $0.maxFreeze = maxFreeze.wire
+    }
+  }
+}
+
+extension StandbyGroup {
+  package init(wire: Warren_V1_StandbyGroup) throws(WarrenError) {
+    self.init(id: Identifier(wire.id), primary: NodeID(wire.primaryNodeID))
+    meta = Meta(wire: wire.meta)
+    for (volume, dataID) in wire.members { members[VolumeID(volume)] = dataID }
+    policy = try StandbyPolicy(wire: wire.policy)
+    if wire.hasStandbyNodeID { standbyNode = NodeID(wire.standbyNodeID) }
+    epoch = wire.epoch
+    generation = wire.generation
+    sealedKey = Array(wire.sealedKey)
+    if wire.hasPromotionID { promotion = Promotion(operation: Identifier(wire.promotionID)) }
+    if wire.hasLastFailover { lastFailover = Failover(wire: wire.lastFailover) }
+    if wire.hasMoveID { move = Identifier(wire.moveID) }
+    unknown = UnknownFields(of: wire)
+  }
+
+  package var wire: Warren_V1_StandbyGroup {
+    var message = Warren_V1_StandbyGroup()
+    message.id = id.rawValue
+    message.meta = meta.wire
+    for (volume, dataID) in members { message.members[volume.rawValue] = dataID }
+    message.policy = policy.wire
+    message.primaryNodeID = primary.rawValue
+    if let standbyNode { message.standbyNodeID = standbyNode.rawValue }
+    message.epoch = epoch
+    message.generation = generation
+    message.sealedKey = Data(sealedKey)
+    if let promotion { message.promotionID = promotion.operation.rawValue }
+    if let lastFailover { message.lastFailover = lastFailover.wire }
+    if let move { message.moveID = move.rawValue }
+    message.restore(unknown)
+    return message
+  }
+}
+
+extension StandbyGroup.Failover {
+  init(wire: Warren_V1_FailoverRecord) {
+    self.init(
+      at: Timestamp(wire: wire.at), from: NodeID(wire.fromNodeID), to: NodeID(wire.toNodeID),
+      dataTime: wire.hasDataTime ? Timestamp(wire: wire.dataTime) : nil)
+  }
+
+  package var wire: Warren_V1_FailoverRecord {
+    .with {
+      $0.at = at.wire
+      $0.fromNodeID = from.rawValue
+      $0.toNodeID = to.rawValue
+      if let dataTime { $0.dataTime = dataTime.wire }
+    }
+  }
+}
+
+extension ClusterVolume.Superseded {
+  init(wire: Warren_V1_SupersededData) {
+    self.init(volume: wire.volumeName, at: Timestamp(wire: wire.at), dataTime: Timestamp(wire: wire.dataTime))
+  }
+
+  var wire: Warren_V1_SupersededData {
+    .with {
+      $0.volumeName = volume
+      $0.at = at.wire
+      $0.dataTime = dataTime.wire
+    }
+  }
+}
+
+extension StandbyPlan {
+  package init(wire: Warren_V1_StandbyPlan) throws(WarrenError) {
+    self.init(group: try StandbyGroup(wire: wire.group), volumes: [], key: Array(wire.key))
+    for volume in wire.volumes { volumes.append(try ClusterVolume(wire: volume)) }
+  }
+
+  package var wire: Warren_V1_StandbyPlan {
+    .with {
+      $0.group = group.wire
+      $0.volumes = volumes.map(\.wire)
+      $0.key = Data(key)
+    }
+  }
+}

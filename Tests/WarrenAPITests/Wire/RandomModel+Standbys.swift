@@ -1,0 +1,36 @@
+import ClusterModel
+
+extension RandomModel {
+  mutating func standbyPolicy() -> StandbyPolicy {
+    var value = StandbyPolicy()
+    value.node = pick([nil, "n2"])
+    value.interval = duration()
+    value.failover = pick(StandbyPolicy.Failover.allCases)
+    value.maxLoss = duration()
+    value.maxFreeze = duration()
+    return value
+  }
+
+  mutating func standbyGroup() -> StandbyGroup {
+    var value = StandbyGroup(id: Identifier(text()), primary: NodeID(text()))
+    value.meta = meta()
+    value.members = [VolumeID(text()): text()]
+    value.policy = standbyPolicy()
+    value.standbyNode = pick([nil, "n2"])
+    value.epoch = uint64()
+    value.generation = uint64()
+    value.sealedKey = Array(text().utf8)
+    value.promotion = optional { .init(operation: Identifier($0.text())) }
+    let dataTime = optional { $0.time() }
+    value.lastFailover = optional {
+      .init(at: $0.time(), from: NodeID($0.text()), to: NodeID($0.text()), dataTime: dataTime)
+    }
+    value.move = optional { Identifier($0.text()) }
+    value.unknown = unknown()
+    return value
+  }
+
+  mutating func standbyPlan() -> StandbyPlan {
+    StandbyPlan(group: standbyGroup(), volumes: list { $0.volume() }, key: Array(text().utf8))
+  }
+}
