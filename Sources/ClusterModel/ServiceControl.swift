@@ -38,7 +38,10 @@ extension TaskStatus {
 
 extension ExitStatus {
   package static let stoppedOnRequest = "stopped on request"
+  package static let lostItsLease = "stopped because its node lost the lease on its data"
 
   /// Whether the container itself, or its configuration, caused it.
-  package var isOwnFault: Bool { reason != Self.lostWithItsMachine && reason != Self.stoppedOnRequest }
+  package var isOwnFault: Bool {
+    ![Self.lostWithItsMachine, Self.stoppedOnRequest, Self.lostItsLease].contains(reason)
+  }
 }

@@ -1,5 +1,7 @@
 /// What a manager asks of a node about the volume directories on its disk. They are named by `ClusterVolume.dataID`.
 package protocol VolumeOperations: RestoreOperations {
+  /// Nil for a node that grants no leases.
+  var leases: (any LeaseOperations)? { get }
   /// Nil for a node that makes no backups.
   var backups: (any BackupOperations)? { get }
   /// Nil for a node that keeps no standbys.

@@ -55,7 +55,7 @@ struct SessionGate {
     case .node(let update): return try admit(read(update), number: update.number)
     case .report(let report): return try admit(read(report), number: report.number)
     // A message of a later version means nothing here.
-    case .heartbeat, nil:
+    case .heartbeat, .leases, nil:
       heartbeats += 1
       if heartbeats > Self.mostHeartbeats + busyTicks { throw flood("heartbeats") }
       return .none

@@ -113,6 +113,15 @@ package nonisolated struct Warren_V1_WorkerMessage: Sendable {
     set {message = .heartbeat(newValue)}
   }
 
+  /// needs feature level 10
+  package var leases: Warren_V1_LeaseRequests {
+    get {
+      if case .leases(let v)? = message {return v}
+      return Warren_V1_LeaseRequests()
+    }
+    set {message = .leases(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Message: Equatable, Sendable {
@@ -121,6 +130,8 @@ package nonisolated struct Warren_V1_WorkerMessage: Sendable {
     case node(Warren_V1_NodeUpdate)
     case report(Warren_V1_StatusReport)
     case heartbeat(Warren_V1_Heartbeat)
+    /// needs feature level 10
+    case leases(Warren_V1_LeaseRequests)
 
   }
 
@@ -196,6 +207,93 @@ package nonisolated struct Warren_V1_Heartbeat: Sendable {
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+package nonisolated struct Warren_V1_LeaseRequests: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var number: UInt64 = 0
+
+  package var requests: [Warren_V1_LeaseRequest] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// See docs/design/failover.md. Also sent from node to node.
+package nonisolated struct Warren_V1_LeaseRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var groupID: String = String()
+
+  package var epoch: UInt64 = 0
+
+  /// In place of those: asks the leader whether the task may use the data without a lease.
+  package var taskID: String = String()
+
+  package var dataID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_LeaseAnswer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var granted: Bool = false
+
+  package var superseded: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_GrantorStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of its last grant
+  package var remaining: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_remaining ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_remaining = newValue}
+  }
+  /// Returns true if `remaining` has been explicitly set.
+  package var hasRemaining: Bool {self._remaining != nil}
+  /// Clears the value of `remaining`. Subsequent reads from it will return its default value.
+  package mutating func clearRemaining() {self._remaining = nil}
+
+  /// of the primary
+  package var silence: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_silence ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_silence = newValue}
+  }
+  /// Returns true if `silence` has been explicitly set.
+  package var hasSilence: Bool {self._silence != nil}
+  /// Clears the value of `silence`. Subsequent reads from it will return its default value.
+  package mutating func clearSilence() {self._silence = nil}
+
+  /// since the daemon started
+  package var heardPrimary: Bool = false
+
+  /// the promotion's operation
+  package var revokedFor: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _remaining: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _silence: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 package nonisolated struct Warren_V1_ManagerMessage: Sendable {
@@ -905,6 +1003,9 @@ package nonisolated struct Warren_V1_Answer: Sendable {
   /// Clears the value of `error`. Subsequent reads from it will return its default value.
   package mutating func clearError() {self._error = nil}
 
+  /// in the order of the requests
+  package var leases: [Warren_V1_LeaseAnswer] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1139,6 +1240,15 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .setSyncBase(newValue)}
   }
 
+  /// of this standby group; needs feature level 10
+  package var getGrantorStatus: String {
+    get {
+      if case .getGrantorStatus(let v)? = request {return v}
+      return String()
+    }
+    set {request = .getGrantorStatus(newValue)}
+  }
+
   /// needs feature level 7
   package var probePorts: Warren_V1_PortProbes {
     get {
@@ -1297,6 +1407,8 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case getSyncBase(Warren_V1_VolumeOperation)
     /// data_id and tree
     case setSyncBase(Warren_V1_FileSync)
+    /// of this standby group; needs feature level 10
+    case getGrantorStatus(String)
     /// needs feature level 7
     case probePorts(Warren_V1_PortProbes)
     /// an IPv4 address; needs feature level 10
@@ -1944,6 +2056,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .usage(newValue)}
   }
 
+  package var grantorStatus: Warren_V1_GrantorStatus {
+    get {
+      if case .grantorStatus(let v)? = output {return v}
+      return Warren_V1_GrantorStatus()
+    }
+    set {output = .grantorStatus(newValue)}
+  }
+
   package var unreached: Warren_V1_PortProbes {
     get {
       if case .unreached(let v)? = output {return v}
@@ -2024,6 +2144,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     /// absent if there is none
     case syncBase(Warren_V1_FileTree)
     case usage(Warren_V1_ListUsageResponse)
+    case grantorStatus(Warren_V1_GrantorStatus)
     case unreached(Warren_V1_PortProbes)
     case addressProbe(Warren_V1_AddressProbe)
     case processes(Warren_V1_ListProcessesResponse)
@@ -2047,7 +2168,7 @@ nonisolated extension Warren_V1_PathState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_WorkerMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkerMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}open\0\u{1}node\0\u{1}report\0\u{1}heartbeat\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}open\0\u{1}node\0\u{1}report\0\u{1}heartbeat\0\u{2}t\u{1}leases\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2107,6 +2228,19 @@ nonisolated extension Warren_V1_WorkerMessage: SwiftProtobuf.Message, SwiftProto
           self.message = .heartbeat(v)
         }
       }()
+      case 120: try {
+        var v: Warren_V1_LeaseRequests?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .leases(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .leases(v)
+        }
+      }()
       default: break
       }
     }
@@ -2133,6 +2267,10 @@ nonisolated extension Warren_V1_WorkerMessage: SwiftProtobuf.Message, SwiftProto
     case .heartbeat?: try {
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .leases?: try {
+      guard case .leases(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
     }()
     case nil: break
     }
@@ -2268,6 +2406,170 @@ nonisolated extension Warren_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf.
   }
 
   package static func ==(lhs: Warren_V1_Heartbeat, rhs: Warren_V1_Heartbeat) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LeaseRequests: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LeaseRequests"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}requests\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.requests) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 1)
+    }
+    if !self.requests.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.requests, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LeaseRequests, rhs: Warren_V1_LeaseRequests) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.requests != rhs.requests {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}task_id\0\u{3}data_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.groupID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.dataID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.groupID.isEmpty {
+      try visitor.visitSingularStringField(value: self.groupID, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 3)
+    }
+    if !self.dataID.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LeaseRequest, rhs: Warren_V1_LeaseRequest) -> Bool {
+    if lhs.groupID != rhs.groupID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.dataID != rhs.dataID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_LeaseAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LeaseAnswer"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}granted\0\u{1}superseded\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.granted) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.superseded) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.granted != false {
+      try visitor.visitSingularBoolField(value: self.granted, fieldNumber: 1)
+    }
+    if self.superseded != false {
+      try visitor.visitSingularBoolField(value: self.superseded, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_LeaseAnswer, rhs: Warren_V1_LeaseAnswer) -> Bool {
+    if lhs.granted != rhs.granted {return false}
+    if lhs.superseded != rhs.superseded {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GrantorStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GrantorStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}remaining\0\u{1}silence\0\u{3}heard_primary\0\u{3}revoked_for\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._remaining) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._silence) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.heardPrimary) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.revokedFor) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._remaining {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._silence {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.heardPrimary != false {
+      try visitor.visitSingularBoolField(value: self.heardPrimary, fieldNumber: 3)
+    }
+    if !self.revokedFor.isEmpty {
+      try visitor.visitSingularStringField(value: self.revokedFor, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GrantorStatus, rhs: Warren_V1_GrantorStatus) -> Bool {
+    if lhs._remaining != rhs._remaining {return false}
+    if lhs._silence != rhs._silence {return false}
+    if lhs.heardPrimary != rhs.heardPrimary {return false}
+    if lhs.revokedFor != rhs.revokedFor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3506,7 +3808,7 @@ nonisolated extension Warren_V1_RegistryLogin: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Answer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}error\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}error\0\u{2}v\u{1}leases\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3516,6 +3818,7 @@ nonisolated extension Warren_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Me
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._error) }()
+      case 120: try { try decoder.decodeRepeatedMessageField(value: &self.leases) }()
       default: break
       }
     }
@@ -3532,12 +3835,16 @@ nonisolated extension Warren_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Me
     try { if let v = self._error {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.leases.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.leases, fieldNumber: 120)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_Answer, rhs: Warren_V1_Answer) -> Bool {
     if lhs.number != rhs.number {return false}
     if lhs._error != rhs._error {return false}
+    if lhs.leases != rhs.leases {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3650,7 +3957,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}0probe_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4102,6 +4409,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .promoteReplica(v)
         }
       }()
+      case 120: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .getGrantorStatus(v)
+        }
+      }()
       case 160: try {
         var v: UInt32?
         try decoder.decodeSingularFixed32Field(value: &v)
@@ -4265,6 +4580,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .promoteReplica?: try {
       guard case .promoteReplica(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 112)
+    }()
+    case .getGrantorStatus?: try {
+      guard case .getGrantorStatus(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 120)
     }()
     case .probeAddress?: try {
       guard case .probeAddress(let v)? = self.request else { preconditionFailure() }
@@ -5008,7 +5327,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}1address_probe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}(address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5324,6 +5643,19 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .promoted(v)
         }
       }()
+      case 120: try {
+        var v: Warren_V1_GrantorStatus?
+        var hadOneofValue = false
+        if let current = self.output {
+          hadOneofValue = true
+          if case .grantorStatus(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.output = .grantorStatus(v)
+        }
+      }()
       case 160: try {
         var v: Warren_V1_AddressProbe?
         var hadOneofValue = false
@@ -5451,6 +5783,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .promoted?: try {
       guard case .promoted(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
+    }()
+    case .grantorStatus?: try {
+      guard case .grantorStatus(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
     }()
     case .addressProbe?: try {
       guard case .addressProbe(let v)? = self.output else { preconditionFailure() }

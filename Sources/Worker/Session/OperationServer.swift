@@ -133,6 +133,11 @@ struct OperationServer: Sendable {
       try await started(writer)
       let probe = try await operations.probeAddress(IPv4Address(rawValue: ip))
       try await writer.write(.with { $0.addressProbe = probe.wire })
+    case .getGrantorStatus(let group):
+      guard let leases = operations.leases else { throw WarrenError(.unimplemented, "node \(node) grants no leases") }
+      try await started(writer)
+      let status = try await leases.grantorStatus(ofGroup: group)
+      try await writer.write(.with { $0.grantorStatus = status.wire })
     case .listUsage:
       try await started(writer)
       let usage = try await operations.usage()

@@ -1,0 +1,8 @@
+/// What the leader asks the grantor on a standby's node.
+package protocol LeaseOperations: Sendable {
+  func grantorStatus(ofGroup group: String) async throws -> GrantorStatus
+}
+
+extension VolumeOperations {
+  package var leases: (any LeaseOperations)? { nil }
+}

@@ -1,0 +1,13 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+extension RemoteNode: LeaseOperations {
+  var leases: (any LeaseOperations)? { self }
+
+  func grantorStatus(ofGroup group: String) async throws -> GrantorStatus {
+    let outputs = try await workers.begin(.getGrantorStatus(group), on: node)
+    guard case .grantorStatus(let status)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
+    return GrantorStatus(wire: status)
+  }
+}

@@ -1,0 +1,38 @@
+package import ClusterModel
+
+/// Grants the lease of one standby group. It lives in memory: for one term on the leader, for one daemon on a node.
+///
+/// Times count from the start of that term or daemon.
+package struct LeaseGrantor: Sendable {
+  package enum Role: Hashable, Sendable {
+    case leader
+    case standby(NodeID)
+  }
+
+  private let role: Role
+  private var grantedAt: Duration?
+  private var askedAt: Duration?
+
+  package init(_ role: Role) { self.role = role }
+
+  /// - Parameter terms: on the leader, read after a barrier that began after the request arrived.
+  package mutating func answer(_ node: NodeID, epoch: UInt64, terms: LeaseTerms, now: Duration) -> LeaseAnswer {
+    if epoch < terms.epoch { return .superseded }
+    guard epoch == terms.epoch, node == terms.primary else { return .refused }
+    if case .standby(let own) = role, own != terms.standby { return .refused }
+    askedAt = now
+    if terms.promotion != nil { return .refused }
+    grantedAt = now
+    return .granted
+  }
+
+  /// - Parameter durable: the terms that it would find after a restart.
+  package func status(terms: LeaseTerms?, durable: LeaseTerms?, now: Duration) -> GrantorStatus {
+    // Its predecessor may have granted a lease just before this one started.
+    let lastGrant = grantedAt ?? .zero
+    let isDurable = terms?.promotion == durable?.promotion
+    return GrantorStatus(
+      remaining: max(lastGrant + LeaseTerms.grantorDuration - now, .zero), silence: now - (askedAt ?? .zero),
+      hasHeardPrimary: askedAt != nil, revokedFor: isDurable ? terms?.promotion : nil)
+  }
+}

@@ -1,0 +1,94 @@
+package import ClusterModel
+
+/// Decides when a standby may replace its primary. It keeps no state, so any leader can take the next step.
+package enum Promotion {
+  /// The copy on the standby's node.
+  package struct Replica: Hashable, Sendable {
+    package var epoch: UInt64
+    package var generation: UInt64
+    package var isFenced: Bool
+    package var age: Duration
+
+    package init(epoch: UInt64, generation: UInt64, isFenced: Bool, age: Duration) {
+      self.epoch = epoch
+      self.generation = generation
+      self.isFenced = isFenced
+      self.age = age
+    }
+  }
+
+  /// The standby's node, as the leader sees it.
+  package struct Standby: Sendable {
+    package var grantor: GrantorStatus
+    /// The age of its session.
+    package var connectedFor: Duration
+
+    package init(grantor: GrantorStatus, connectedFor: Duration) {
+      self.grantor = grantor
+      self.connectedFor = connectedFor
+    }
+  }
+
+  /// Why no automatic failover begins.
+  package enum Obstacle: String, Sendable, CustomStringConvertible {
+    case manual = "its failover is manual"
+    case underWay = "a failover is under way"
+    case primaryIsUp = "its node is not down"
+    case standbyIsAway = "no standby's node is connected"
+    case noReplica = "the standby has no copy yet"
+    case notFenced = "its node went down before it confirmed its fence for this standby"
+    case tooOld = "the standby is older than --max-loss"
+    case primaryMayReturn = "its node is given time to return"
+
+    package var description: String { rawValue }
+  }
+
+  package enum Step: Hashable, Sendable {
+    /// The intent was withdrawn.
+    case abandon
+    /// Ask both grantors again after this time.
+    case wait(Duration)
+    case promote
+  }
+
+  /// For a primary to find the managers after a network outage.
+  package static let reconnectTime = Duration.seconds(30)
+  /// For a primary to boot after a power cut that also hit the standby's node.
+  package static let bootTime = Duration.seconds(120)
+
+  /// Nil when an automatic failover may begin.
+  package static func obstacle(
+    _ terms: LeaseTerms, maxLoss: Duration, isPrimaryDown: Bool, replica: Replica?, leader: GrantorStatus,
+    standby: Standby?
+  ) -> Obstacle? {
+    guard terms.isAutomatic else { return .manual }
+    guard terms.promotion == nil else { return .underWay }
+    guard isPrimaryDown else { return .primaryIsUp }
+    guard let standby else { return .standbyIsAway }
+    guard let replica, replica.epoch == terms.epoch else { return .noReplica }
+    guard replica.generation == terms.generation else { return .notFenced }
+    guard replica.isFenced else { return .notFenced }
+    guard replica.age <= maxLoss else { return .tooOld }
+    return mayPrimaryReturn(leader: leader, standby: standby) ? .primaryMayReturn : nil
+  }
+
+  /// A failover loses writes, so it waits unless the standby's node saw the primary fail alone.
+  private static func mayPrimaryReturn(leader: GrantorStatus, standby: Standby) -> Bool {
+    if leader.remaining > .zero { return true }
+    let grantor = standby.grantor
+    if !grantor.hasHeardPrimary, grantor.silence < bootTime { return true }
+    let isPrimaryAlive = grantor.silence < LeaseTerms.renewalInterval * 3
+    // When the primary was also the leader, the session is younger than the silence by an election.
+    let wasStandbyAway = grantor.silence > standby.connectedFor + LeaseTerms.duration
+    return (isPrimaryAlive || wasStandbyAway) && min(standby.connectedFor, leader.silence) < reconnectTime
+  }
+
+  /// The next step of a promotion whose intent was committed.
+  package static func step(of promotion: OperationID, leader: GrantorStatus, standby: GrantorStatus) -> Step {
+    guard leader.revokedFor == promotion else { return .abandon }
+    // The identity matters: a node that still knows a cancelled promotion is about to grant again.
+    guard standby.revokedFor == promotion else { return .wait(.milliseconds(200)) }
+    let remaining = max(leader.remaining, standby.remaining)
+    return remaining > .zero ? .wait(min(remaining, .seconds(1))) : .promote
+  }
+}

@@ -1,0 +1,54 @@
+package import ClusterModel
+import SwiftProtobuf
+package import WarrenProto
+
+extension LeaseRequest {
+  package init(wire: Warren_V1_LeaseRequest) {
+    self =
+      wire.taskID.isEmpty
+      ? .lease(group: wire.groupID, epoch: wire.epoch) : .release(task: TaskID(wire.taskID), dataID: wire.dataID)
+  }
+
+  package var wire: Warren_V1_LeaseRequest {
+    .with {
+      switch self {
+      case .lease(let group, let epoch):
+        $0.groupID = group
+        $0.epoch = epoch
+      case .release(let task, let data):
+        $0.taskID = task.rawValue
+        $0.dataID = data
+      }
+    }
+  }
+}
+
+extension LeaseAnswer {
+  package init(wire: Warren_V1_LeaseAnswer) {
+    self = wire.superseded ? .superseded : wire.granted ? .granted : .refused
+  }
+
+  package var wire: Warren_V1_LeaseAnswer {
+    .with {
+      $0.granted = self == .granted
+      $0.superseded = self == .superseded
+    }
+  }
+}
+
+extension GrantorStatus {
+  package init(wire: Warren_V1_GrantorStatus) {
+    self.init(
+      remaining: Duration(wire: wire.remaining), silence: Duration(wire: wire.silence),
+      hasHeardPrimary: wire.heardPrimary, revokedFor: wire.revokedFor.isEmpty ? nil : OperationID(wire.revokedFor))
+  }
+
+  package var wire: Warren_V1_GrantorStatus {
+    .with {
+      $0.remaining = remaining.wire
+      $0.silence = silence.wire
+      $0.heardPrimary = hasHeardPrimary
+      $0.revokedFor = revokedFor?.rawValue ?? ""
+    }
+  }
+}
