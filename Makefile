@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-all build fmt lint check proto bench sim rollouts faults coverage install package reference clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-all build fmt lint check proto bench sim rollouts leases faults coverage install package reference clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -56,6 +56,9 @@ bench: build ## measure (release build); the figures in docs/operations/performa
 
 sim: ## simulate Raft: SEED=n replays a run with its trace, RUNS=n soaks
 	@scripts/sim.sh run --seed $(or $(SEED),1) --runs $(or $(RUNS),1) $(if $(RUNS),,--trace)
+
+leases: ## simulate leases and failovers: SEED=n replays a run with its trace, RUNS=n soaks
+	@scripts/sim.sh leases --seed $(or $(SEED),1) --runs $(or $(RUNS),1) $(if $(RUNS),,--trace)
 
 rollouts: ## simulate updates and rollbacks: SEED=n replays a run with its trace, RUNS=n soaks
 	@scripts/sim.sh rollouts --seed $(or $(SEED),1) --runs $(or $(RUNS),1) $(if $(RUNS),,--trace)

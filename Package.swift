@@ -253,6 +253,8 @@ let package = Package(
     testLibrary("SimulationEngine"),
     testLibrary("RaftSimulator", ["Raft", "SimulationEngine"]),
     testLibrary("RolloutSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
+    testLibrary("LeaseSimulator", ["ClusterModel", "Orchestration", "SimulationEngine"]),
+    testProgram("lease-sim", ["LeaseSimulator", "SimulationEngine"]),
     testProgram("raft-script", ["Raft"]),
     testProgram("raft-sim", ["RaftSimulator", "SimulationEngine"]),
     testProgram("rollout-sim", ["RolloutSimulator", "SimulationEngine"]),
@@ -281,6 +283,7 @@ let package = Package(
 
     tests("ClusterModelTests", ["ClusterModel"]),
     tests("FaultTests", ["warren-faults"]),
+    tests("LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
     tests("OCITests", ["OCI"]),
     tests("WarrenAPITests", ["WarrenAPI", "ClusterModel", "GRPCSupport", "TestKit", .grpc, .protobuf, .nioCore, .nioEmbedded]),
     tests("RaftTests", ["Raft", "raft-script"], exclude: ["Vectors", "Scripts"]),

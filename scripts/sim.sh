@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# Builds a simulator by itself, optimised, and runs it: that of Raft, or that of rollouts.
+# Builds a simulator by itself, optimised, and runs it: that of Raft, of rollouts, or of leases.
 #
 #   scripts/sim.sh run [options of raft-sim]             runs seeds
 #   scripts/sim.sh mutants [SEEDS [PATTERN]]             shows that each bug in Tests/RaftSimulatorTests/Mutations is caught within so many seeds
 #   scripts/sim.sh rollouts [options of rollout-sim]     runs seeds
 #   scripts/sim.sh rollout-mutants [SEEDS [PATTERN]]     the same for the bugs in Tests/RolloutSimulatorTests/Mutations
+#   scripts/sim.sh leases [options of lease-sim]         runs seeds
+#   scripts/sim.sh lease-mutants [SEEDS [PATTERN]]       the same for the bugs in Tests/LeaseSimulatorTests/Mutations
 #
 # They have no package dependencies, so this takes a minute where a release build of everything takes ten. Checks for exclusive access
 # cost more than half of the time; the tests of the debug build have them.
@@ -24,6 +26,11 @@ simulate() {
       program=rollout-sim mutations=Tests/RolloutSimulatorTests/Mutations
       targets=(SimulationEngine ClusterModel Orchestration RolloutSimulator rollout-sim)
       mutable=(ClusterModel Orchestration)
+      ;;
+    lease)
+      program=lease-sim mutations=Tests/LeaseSimulatorTests/Mutations
+      targets=(SimulationEngine ClusterModel Orchestration LeaseSimulator lease-sim)
+      mutable=(Orchestration)
       ;;
   esac
   work=$root/.build/$program
@@ -160,13 +167,13 @@ case ${1:-} in
     simulate raft
     "$@"
     ;;
-  rollouts)
-    simulate rollout
+  rollouts | leases)
+    simulate "${1%s}"
     run "${@:2}"
     ;;
-  rollout-mutants)
-    simulate rollout
+  rollout-mutants | lease-mutants)
+    simulate "${1%-mutants}"
     mutants "${@:2}"
     ;;
-  *) sed -n '2,8s/^# \{0,1\}//p' "$0" >&2 && exit 2 ;;
+  *) sed -n '2,10s/^# \{0,1\}//p' "$0" >&2 && exit 2 ;;
 esac

@@ -49,6 +49,7 @@ for part in "${parts[@]}"; do
     mutants)
       step mutants-raft scripts/sim.sh mutants 2000
       step mutants-rollouts scripts/sim.sh rollout-mutants 2000
+      step mutants-leases scripts/sim.sh lease-mutants 50000
       ;;
     data)
       build_once build-tests scripts/build-tests.sh "${build_flags[@]}"

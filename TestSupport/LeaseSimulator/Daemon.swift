@@ -1,0 +1,117 @@
+import ClusterModel
+import Orchestration
+import SimulationEngine
+
+/// One life of a worker. It performs `LeaseHolder` and `LeaseGrantor` as `LeaseReconciler` and `StandbyGrantor` do.
+final class Daemon {
+  private unowned let world: World
+  private unowned let machine: Machine
+  private let startedAt: Duration
+  private var position: Int
+  private var holder: LeaseHolder?
+  private var grantor: LeaseGrantor
+  private weak var session: Leader?
+
+  init(on machine: Machine, in world: World) {
+    self.world = world
+    self.machine = machine
+    startedAt = machine.clock
+    position = machine.journaled
+    grantor = LeaseGrantor(.standby(machine.id))
+    followPlan()
+    if machine.writer?.epoch == plan.epoch { holder?.adoptWriter() }
+    if world.bug == .restartRenewsFence { machine.writer?.fenceClosesAt? = startedAt + LeaseTerms.duration }
+  }
+
+  var plan: LeaseTerms { world.log[position] }
+  var status: GrantorStatus { grantor.status(terms: plan, durable: durable, now: now) }
+  private var now: Duration { machine.clock - startedAt }
+  private var durable: LeaseTerms { world.bug == .planTakenForDurable ? plan : world.log[machine.journaled] }
+
+  func tick() {
+    followLeader()
+    if machine.diskFullUntil <= world.now { machine.journaled = position }
+    enforce()
+    if world.random.chance(20) { replicate() }
+  }
+
+  private func followLeader() {
+    if let old = session, old.machine.leader !== old || !machine.talks(to: old.machine) { session = nil }
+    if session == nil, let leader = world.workingLeader, machine.talks(to: leader.machine) {
+      session = leader
+      position = world.log.count - 1
+      leader.openSession(of: machine)
+    }
+    session?.heartbeat(of: machine)
+    if session != nil, session === world.leader, machine.plansStalledUntil <= world.now {
+      position = min(position + 1, world.log.count - 1)
+    }
+    followPlan()
+  }
+
+  private func followPlan() {
+    holder = plan.primary == machine.id ? holder ?? LeaseHolder(plan, now: now) : nil
+    holder?.follow(plan, now: now)
+  }
+
+  func renew() {
+    guard machine.daemon === self else { return }
+    world.after(Int(LeaseTerms.renewalInterval / .microseconds(1))) { self.machine.whenAwake(self.renew) }
+    guard let terms = holder?.terms else { return }
+    let node = machine.id
+    if let session { ask(.leader, on: session.machine) { session.answer(node, epoch: terms.epoch) } }
+    if let standby = world.machine(terms.standby), world.bug != .standbyNotAsked {
+      ask(.standby(standby.id), on: standby) { standby.daemon?.answer(node, epoch: terms.epoch) }
+    }
+  }
+
+  private func answer(_ node: NodeID, epoch: UInt64) -> LeaseAnswer {
+    grantor.answer(node, epoch: epoch, terms: plan, now: now)
+  }
+
+  private func ask(_ role: LeaseGrantor.Role, on other: Machine, _ decide: @escaping () -> LeaseAnswer?) {
+    world.send(from: machine, to: other) { [self, asked = plan, askedAt = now] in
+      guard let answer = decide() else { return }
+      world.send(from: other, to: machine) { [self] in
+        guard machine.daemon === self else { return }
+        world.note(.answer, "\(role) to \(machine.id): \(answer)")
+        holder?.take(answer, from: role, asked: asked, askedAt: world.bug == .leaseCountedFromAnswer ? now : askedAt)
+        enforce()
+      }
+    }
+  }
+
+  private func enforce() {
+    if let writer = machine.writer, writer.epoch != holder?.terms.epoch || holder?.mustStop(now: now) == true {
+      // A container takes its time to stop.
+      guard world.random.chance(20) else { return }
+      machine.writer = nil
+      world.note(.writerStopped, "\(machine.id)")
+    }
+    guard let holder else { return }
+    if machine.writer == nil, holder.mayStart(now: now) || world.bug == .startsWithoutGrant { startWriter() }
+    if !plan.isAutomatic {
+      machine.writer?.fenceClosesAt = nil
+    } else if let start = holder.leaseStart {
+      machine.writer?.fenceClosesAt = startedAt + start + LeaseTerms.duration
+    }
+  }
+
+  private func startWriter() {
+    machine.writer = Machine.Writer(epoch: plan.epoch, fenceClosesAt: .zero)
+    world.note(.writerStarted, "\(machine.id) in epoch \(plan.epoch)")
+    if let end = world.supersededAt[plan.epoch], let boot = machine.bootedAt, boot > end {
+      world.violation = .returningNode
+    }
+  }
+
+  private func replicate() {
+    guard let holder, let standby = world.machine(plan.standby), machine.talks(to: standby),
+      standby.daemon?.plan == plan, plan.promotion == nil, standby.diskFullUntil <= world.now
+    else { return }
+    let isArmed = machine.writer == nil || machine.writer?.fenceClosesAt != nil
+    let wasFenced = standby.copy?.terms == plan && standby.copy?.isFenced == true
+    let isFenced = wasFenced || holder.isFenced(durable: durable, isArmed: isArmed)
+    standby.copy = Machine.Copy(terms: plan, isFenced: isFenced, madeAt: world.now)
+  }
+}

@@ -1,0 +1,85 @@
+import ClusterModel
+import Orchestration
+import SimulationEngine
+
+/// What happens to the cluster from outside.
+struct Faults {
+  private enum Kind: CaseIterable {
+    case partition, isolation, oneWayCuts, kill, pause, powerCut, fullDisk, stalledPlans
+    case election, newStandby, newMode, cancellation, command
+  }
+
+  private let world: World
+  /// Each run leaves some kinds out, so that the others meet more often.
+  private let kinds: [Kind]
+
+  init(_ world: World) {
+    self.world = world
+    kinds = Kind.allCases.filter { _ in world.random.chance(55) }
+  }
+
+  func strike() {
+    let likely = [world.machine(world.group.primary), world.machine(world.group.standby), world.leader?.machine]
+    let targets = world.random.chance(75) ? likely.compactMap(\.self) : world.machines
+    guard let kind = world.random.pick(kinds), let target = world.random.pick(targets) else { return }
+    let length = world.time(upTo: world.random.chance(50) ? 6 : 70)
+    world.note(.fault, "\(kind) at \(target.id) for \(length / 1000) ms")
+    switch kind {
+    case .partition: partition(world.random.int(in: 0..<32))
+    case .isolation: partition(world.random.chance(40) ? 0 : target.bit)
+    case .oneWayCuts:
+      for machine in world.machines { machine.cuts = world.random.int(in: 0..<32) & world.random.int(in: 0..<32) }
+    case .kill:
+      target.killDaemon()
+      world.after(length, target.start)
+    case .pause: target.pausedUntil = world.now + length
+    case .powerCut:
+      target.cutPower()
+      world.after(length, target.start)
+    case .fullDisk: target.diskFullUntil = world.now + length
+    case .stalledPlans: target.plansStalledUntil = world.now + length
+    case .election: world.elect()
+    case .newStandby:
+      let standby = world.random.pick(world.machines.filter { $0.id != world.group.primary })
+      reconfigure { $0.standby = standby?.id }
+    case .newMode: reconfigure { $0.isAutomatic = world.random.chance(60) }
+    case .cancellation: world.workingLeader?.cancel()
+    case .command: world.workingLeader?.failOverByCommand()
+    }
+  }
+
+  /// An outage that must cause no failover. It is over within 150 s.
+  func strikeHarmlessly() {
+    guard let primary = world.machine(world.group.primary) else { return }
+    let kind = world.random.int(in: 0..<4)
+    world.note(.fault, "harmless \(kind)")
+    switch kind {
+    case 0: primary.pausedUntil = world.now + world.time(upTo: 9)
+    case 1:
+      primary.killDaemon()
+      world.after(world.time(upTo: 9), primary.start)
+    case 2:
+      for machine in world.machines {
+        machine.cutPower()
+        world.after(.seconds(30) + world.time(upTo: 100), machine.start)
+      }
+    default:
+      for machine in world.machines {
+        machine.cuts = ~0
+        world.after(.seconds(30) + world.time(upTo: 25)) { machine.cuts = 0 }
+      }
+    }
+  }
+
+  private func partition(_ side: Int) {
+    for machine in world.machines { machine.cuts = side & machine.bit == 0 ? side : ~side }
+  }
+
+  private func reconfigure(_ change: (inout LeaseTerms) -> Void) {
+    guard world.workingLeader != nil, world.group.promotion == nil else { return }
+    world.commit(.reconfiguration) {
+      change(&$0)
+      $0.generation += 1
+    }
+  }
+}

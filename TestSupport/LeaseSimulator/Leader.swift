@@ -1,0 +1,89 @@
+import ClusterModel
+import Orchestration
+import SimulationEngine
+
+/// One term of a leader. It performs `LeaseGrantor` and `Promotion` as `LeaderLeases` does.
+final class Leader {
+  unowned let machine: Machine
+  private unowned let world: World
+  /// Outdated once it is deposed.
+  var view: LeaseTerms
+  private let startedAt: Duration
+  private var grantor = LeaseGrantor(.leader)
+  private var connectedAt: [NodeID: Duration] = [:]
+  private var heardAt: [NodeID: Duration] = [:]
+
+  init(on machine: Machine, in world: World) {
+    self.machine = machine
+    self.world = world
+    view = world.group
+    startedAt = machine.clock
+  }
+
+  /// Whether a read barrier or a commit succeeds.
+  var isConfirmed: Bool { world.leader === self && machine.leader === self && world.hasQuorum(machine) }
+  private var now: Duration { machine.clock - startedAt }
+  private var status: GrantorStatus { grantor.status(terms: view, durable: view, now: now) }
+
+  func openSession(of node: Machine) { connectedAt[node.id] = now }
+  func heartbeat(of node: Machine) { heardAt[node.id] = now }
+  private func isDown(_ node: NodeID) -> Bool { now - heardAt[node, default: .zero] > .seconds(10) }
+
+  func answer(_ node: NodeID, epoch: UInt64) -> LeaseAnswer? {
+    guard machine.leader === self, isConfirmed || world.bug == .noReadBarrier else { return nil }
+    return grantor.answer(node, epoch: epoch, terms: view, now: now)
+  }
+
+  func tick() {
+    guard let standby = world.machine(view.standby), view.promotion != nil || isDown(view.primary) else { return }
+    if isDown(standby.id) { return cancel() }
+    world.send(from: machine, to: standby) { [self, asked = view] in
+      guard let status = standby.daemon?.status else { return }
+      world.send(from: standby, to: machine) { [self, replica = standby.replica] in
+        if isConfirmed, view == asked { decide(standby.id, status, replica) }
+      }
+    }
+  }
+
+  private func decide(_ node: NodeID, _ standby: GrantorStatus, _ replica: Promotion.Replica?) {
+    if let promotion = view.promotion {
+      if Promotion.step(of: promotion, leader: status, standby: standby) == .promote { promote(node) }
+      return
+    }
+    let obstacle = Promotion.obstacle(
+      view, maxLoss: World.maxLoss, isPrimaryDown: isDown(view.primary), replica: replica, leader: status,
+      standby: connectedAt[node].map { Promotion.Standby(grantor: standby, connectedFor: now - $0) })
+    if obstacle == nil { begin(.automaticPromotion) }
+  }
+
+  /// `volume failover`, taken as far as it promises anything: with a fence, or with the machine really off.
+  func failOverByCommand() {
+    guard view.promotion == nil, let copy = world.machine(view.standby)?.copy, copy.terms == view,
+      let primary = world.machine(view.primary)
+    else { return }
+    if !copy.isFenced {
+      guard primary.bootedAt == nil, world.log[primary.journaled] == view else { return }
+      world.unfencedEpochs.insert(view.epoch)
+    }
+    begin(.manualPromotion)
+  }
+
+  func cancel() {
+    if view.promotion != nil { world.commit(.cancellation) { $0.promotion = nil } }
+  }
+
+  private func begin(_ happening: LeaseSimulation.Happening) {
+    world.commit(happening) { $0.promotion = OperationID("p\(world.log.count)") }
+  }
+
+  private func promote(_ node: NodeID) {
+    world.supersededAt[view.epoch] = world.now
+    world.commit(.failover) {
+      $0.epoch += 1
+      $0.generation += 1
+      $0.primary = node
+      $0.standby = world.random.pick(world.machines.filter { $0.id != node })?.id
+      $0.promotion = nil
+    }
+  }
+}

@@ -1,0 +1,108 @@
+import ClusterModel
+import Orchestration
+package import SimulationEngine
+
+/// One standby group on five machines: faults for a while, then a network that stays as the faults left it.
+package final class LeaseSimulation: SimulatedRun {
+  package enum Happening: String, CaseIterable, Sendable {
+    case fault = "faults"
+    case election = "elections"
+    case answer = "answers of grantors"
+    case reconfiguration = "changes of standby or mode"
+    case automaticPromotion = "automatic promotions"
+    case manualPromotion = "promotions by command"
+    case cancellation = "cancelled promotions"
+    case failover = "failovers"
+    case writerStarted = "starts of a writer"
+    case writerStopped = "stops of a writer"
+    case availabilityJudged = "runs that had to end with a writer"
+  }
+
+  private static let faultsEnd = VirtualTime.seconds(300)
+  /// After the longest fault, `Promotion.bootTime` and a promotion.
+  private static let end = faultsEnd + .seconds(240)
+
+  package static var figureName: String { "commits" }
+  package private(set) var events = 0
+  package var figure: Int { world.log.count }
+  package var trace: Trace { world.trace }
+  package var counts: Counts<Happening> { world.counts }
+  package var isUndecided: Bool { false }
+
+  private let world: World
+  private let isHarmless: Bool
+
+  package convenience init(seed: UInt64, traceLines: Int) { self.init(seed: seed, traceLines: traceLines, bug: nil) }
+
+  package init(seed: UInt64, traceLines: Int = 0, bug: SeededBug?) {
+    world = World(seed: seed, traceLines: traceLines, bug: bug)
+    isHarmless = world.random.chance(10)
+  }
+
+  package func run() throws(LeaseViolation) {
+    // The events refer to the world.
+    defer { world.queue = EventQueue() }
+    for machine in world.machines { machine.start() }
+    tick()
+    scheduleFaults()
+    while let (time, event) = world.queue.next(), time < Self.end {
+      world.now = time
+      events += 1
+      event()
+      // A writer becomes reachable only by an event, so this covers every instant.
+      if let broken = world.violation ?? brokenInvariant { throw LeaseViolation(property: broken) }
+    }
+    guard mustHaveWriter else { return }
+    world.counts[.availabilityJudged] += 1
+    if world.machine(world.group.primary)?.reachableEpoch != world.group.epoch || isFailoverDue {
+      throw LeaseViolation(property: .availability)
+    }
+  }
+
+  private func tick() {
+    if let leader = world.workingLeader { leader.tick() } else if world.random.chance(50) { world.elect() }
+    for machine in world.machines where machine.isAwake { machine.daemon?.tick() }
+    world.after(world.time(upTo: 1), tick)
+  }
+
+  private func scheduleFaults() {
+    let faults = Faults(world)
+    if isHarmless {
+      for second in [40, 250] { world.after(.seconds(second), faults.strikeHarmlessly) }
+      return
+    }
+    world.slowShare = world.random.pick([0, 0, 5, 40]) ?? 0
+    for _ in 0..<world.random.int(in: 5...120) {
+      world.after(world.random.int(in: 0..<Self.faultsEnd), faults.strike)
+    }
+    world.after(Self.faultsEnd) { self.world.slowShare = 0 }
+  }
+
+  private var brokenInvariant: LeaseViolation.Property? {
+    if isHarmless, world.group.promotion != nil { return .noNeedlessFailover }
+    // Stricter than a count of two: the new writer could start at any instant after the switch.
+    let current = world.group.epoch
+    for machine in world.machines {
+      if let epoch = machine.reachableEpoch, epoch < current, !world.unfencedEpochs.contains(epoch) { return .oneWriter }
+    }
+    return nil
+  }
+
+  private var mustHaveWriter: Bool {
+    let group = world.group
+    guard let primary = world.machine(group.primary), let standby = world.machine(group.standby) else { return false }
+    if isFailoverDue || world.workingLeader?.machine.talks(to: primary) == true { return true }
+    let agree = primary.daemon?.plan == group && standby.daemon?.plan == group
+    return agree && group.promotion == nil && primary.talks(to: standby)
+  }
+
+  /// A quorum has lost the primary, and reaches a fresh standby.
+  private var isFailoverDue: Bool {
+    let group = world.group
+    guard group.isAutomatic, let leader = world.workingLeader?.machine, let primary = world.machine(group.primary),
+      let standby = world.machine(group.standby), let replica = standby.replica
+    else { return false }
+    let isFresh = replica.generation == group.generation && replica.isFenced && replica.age <= World.maxLoss
+    return isFresh && leader.talks(to: standby) && !leader.talks(to: primary)
+  }
+}

@@ -1,0 +1,13 @@
+import SimulationEngine
+
+package struct LeaseViolation: SimulatedViolation {
+  package enum Property: String, Sendable {
+    case oneWriter = "no two writers are reachable"
+    case availability = "a writer is reachable when one can be"
+    case returningNode = "a node that returns does not start its old task"
+    case noNeedlessFailover = "a short or site-wide outage causes no failover"
+  }
+
+  package let property: Property
+  package var description: String { property.rawValue }
+}

@@ -1,0 +1,79 @@
+import ClusterModel
+import Orchestration
+import SimulationEngine
+
+/// Time, the network and the committed log. Consensus is abstract: the newest leader commits while it has a quorum.
+final class World {
+  static let maxLoss = Duration.seconds(400)
+
+  let bug: SeededBug?
+  var random: SimulationRandom
+  var trace: Trace
+  var counts = Counts<LeaseSimulation.Happening>()
+  var queue = EventQueue<() -> Void>()
+  var now: VirtualTime = 0
+  var violation: LeaseViolation.Property?
+
+  var machines: [Machine] = []
+  var managers: [Machine] = []
+  /// The newest. Deposed ones live on in their machines.
+  var leader: Leader?
+  /// Every committed version of the group.
+  private(set) var log: [LeaseTerms]
+  /// When each epoch ended.
+  var supersededAt: [UInt64: VirtualTime] = [:]
+  /// Epochs that an operator ended without a fence.
+  var unfencedEpochs: Set<UInt64> = []
+  /// The share of messages, in percent, that take seconds.
+  var slowShare = 0
+
+  init(seed: UInt64, traceLines: Int, bug: SeededBug?) {
+    self.bug = bug
+    random = SimulationRandom(seed: seed)
+    trace = Trace(isOn: traceLines > 0, limit: traceLines)
+    log = [LeaseTerms(epoch: 1, generation: 1, primary: "n0", standby: "n1", isAutomatic: true)]
+    machines = (0..<5).map { Machine($0, in: self) }
+    managers = (random.pick([[0, 1, 2], [2, 3, 4], [1, 2, 3], [4], [0, 1, 2, 3, 4]]) ?? []).map { machines[$0] }
+  }
+
+  var group: LeaseTerms { log[log.count - 1] }
+  /// Nil without a quorum.
+  var workingLeader: Leader? { leader?.isConfirmed == true ? leader : nil }
+
+  func machine(_ id: NodeID?) -> Machine? { machines.first { $0.id == id } }
+
+  func commit(_ happening: LeaseSimulation.Happening, _ change: (inout LeaseTerms) -> Void) {
+    var terms = group
+    change(&terms)
+    log.append(terms)
+    leader?.view = terms
+    note(happening, "\(terms)")
+  }
+
+  func note(_ happening: LeaseSimulation.Happening, _ detail: @autoclosure () -> String) {
+    counts[happening] += 1
+    trace.note(now, "\(happening): \(detail())")
+  }
+
+  func after(_ delay: VirtualTime, _ event: @escaping () -> Void) { queue.schedule(event, at: now + delay) }
+
+  /// A random time of up to that many seconds.
+  func time(upTo seconds: Int) -> VirtualTime { random.int(in: 1...VirtualTime.seconds(seconds)) }
+
+  func send(from sender: Machine, to receiver: Machine, _ arrive: @escaping () -> Void) {
+    guard sender.reaches(receiver) else { return }
+    after(random.chance(slowShare) ? time(upTo: 20) : random.int(in: 100...50_000)) { receiver.whenAwake(arrive) }
+  }
+
+  func hasQuorum(_ manager: Machine) -> Bool { managers.count(where: manager.talks) * 2 > managers.count }
+
+  func elect() {
+    guard let winner = random.pick(managers.filter(hasQuorum)) else { return }
+    if let old = leader {
+      after(time(upTo: 60)) { if old.machine.leader === old { old.machine.leader = nil } }
+    }
+    leader = Leader(on: winner, in: self)
+    winner.leader = leader
+    note(.election, "\(winner.id)")
+  }
+}

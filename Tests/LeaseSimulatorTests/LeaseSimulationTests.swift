@@ -1,0 +1,21 @@
+import LeaseSimulator
+import SimulationEngine
+import Testing
+
+@Suite struct LeaseSimulationTests {
+  @Test func everyPropertyHoldsAndEverythingHappens() {
+    var counts = Counts<LeaseSimulation.Happening>()
+    for seed in UInt64(1)...60 {
+      let simulation = LeaseSimulation(seed: seed, bug: nil)
+      #expect(throws: Never.self, "make leases SEED=\(seed)") { try simulation.run() }
+      counts.add(simulation.counts)
+    }
+    for happening in LeaseSimulation.Happening.allCases { #expect(counts[happening] > 0, "\(happening)") }
+  }
+
+  @Test(arguments: SeededBug.allCases) func aSeededBugIsCaught(bug: SeededBug) {
+    #expect(throws: LeaseViolation.self) {
+      for seed in UInt64(1)...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }
+    }
+  }
+}
