@@ -86,3 +86,26 @@ proxy_is_healthy() { equal "$(on "$1" curl -fsS -m 5 "http://$(address_of "$2")/
 ingress_host() {
   api ingress list -o json | tee /dev/stderr | jq -e --arg name "$1" "any(.[]; .name == \$name and ($2))" >/dev/null
 }
+
+# echo_service NAME OPTIONS...: echo-server.sh on port 8000. It does not end its requests when it is stopped.
+echo_service() {
+  service "$1" --stop-timeout 0s --readiness tcp://:8000 --readiness-start-period 60s "${@:2}" -- \
+    nc -ll -p 8000 -e sh -c "$(cat "$E2E/echo-server.sh")"
+}
+
+# start_requests FETCH-ARGUMENTS..., once or more, then stop_requests: there were some, and none failed.
+request_pids=()
+start_requests() {
+  [ ${#request_pids[@]} -gt 0 ] || rm -f "$log"/{requests,stop-requests}
+  until [ -e "$log/stop-requests" ] || [ ! -d "$log" ]; do
+    fetch "$@" || echo "FAILED at $(date +%T): $*"
+    sleep 0.1
+  done >>"$log/requests" 2>&1 &
+  request_pids+=($!)
+}
+stop_requests() {
+  touch "$log/stop-requests"
+  wait "${request_pids[@]}"
+  request_pids=()
+  [ -s "$log/requests" ] && ! grep -B1 FAILED "$log/requests"
+}

@@ -55,7 +55,8 @@ package actor IngressReconciler: NodeReconciler {
     var inputs = request.inputs
     if request.container.task.spec.isIngressProxy {
       try await publish()
-      inputs.mounts.append(Mount(kind: .bind, source: directory.mounted, target: IngressProxy.directory, readOnly: true))
+      inputs.mounts.append(
+        Mount(kind: .bind, source: directory.mounted, target: IngressProxy.directory, readOnly: true))
     }
     return try await create(inputs)
   }

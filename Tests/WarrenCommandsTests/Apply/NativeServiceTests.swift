@@ -43,6 +43,7 @@ import Testing
       ["--schedule", "@daily", "--time-zone", "Europe/Berlin", "--job-timeout", "1h"]
     ),
     ("docker-api: true", ["--docker-api"]),
+    ("https: [a.test, b.test:81]", ["--https", "a.test", "--https", "b.test:81"]),
     ("network: service:vpn", ["--network", "service:vpn"]),
     ("pin: true", ["--pin"]), ("network-alias: [www]", ["--network-alias", "www"]),
     ("network: host", ["--network", "host"]), ("cpus: 0.5", ["--cpus", "0.5"]), ("memory: 64MiB", ["--memory", "64MiB"]),

@@ -1,0 +1,79 @@
+import ClusterModel
+import ClusterStore
+import Testing
+import WarrenProto
+
+@testable import Manager
+
+@Suite struct IngressChangeTests {
+  @Test func enablingAgainKeepsWhatIsNotNamed() throws {
+    var fixture = try StackFixture()
+    try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
+    try fixture.update(IngressProxy.service) {
+      $0.task.container.args.append("--accesslog")
+      $0.task.container.image = "traefik:own"
+    }
+    let before = try fixture.service(IngressProxy.service)
+    try fixture.enableIngress { $0.email = "b@example.com" }
+    #expect(fixture.view.ingressProxy?.spec == before.spec)
+    #expect(fixture.view.ingressProxy?.revision == before.revision)
+    #expect(fixture.view.ingressSettings?.email == "b@example.com")
+    #expect(fixture.view.ingressSettings?.acmeServer == "https://ca.test/dir")
+    try fixture.enableIngress { $0.clearConstraints_p = true }
+    #expect(fixture.view.ingressSettings?.constraints == [])
+  }
+
+  @Test func badSettingsStoreNothing() throws {
+    let changes: [(inout Warren_V1_EnableIngressRequest) -> Void] = [
+      { $0.email = "" }, { $0.email = "../a@example.com" }, { $0.email = "a@b@example.com" },
+      { $0.acmeServer = "http://ca.test/dir" }, { $0.acmeServer = "https://user:word@ca.test" },
+      { $0.acmeCa = "text" }, { $0.acmeCa = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----" },
+      { $0.image = "Not An Image" }, { $0.constraints = ["colour"] }, { $0.constraints = ["node.id==none"] },
+    ]
+    var fixture = try StackFixture()
+    for change in changes {
+      #expect(throws: WarrenError.self) { try fixture.enableIngress(change) }
+      #expect(fixture.view.cluster?.ingress == nil && fixture.view.services.isEmpty)
+    }
+  }
+
+  @Test func anOldManagerIsNamed() throws {
+    var fixture = try StackFixture()
+    try fixture.setManager(level: .safeguards)
+    let enabling = #expect(throws: WarrenError.self) { try fixture.enableIngress() }
+    let publishing = #expect(throws: WarrenError.self) { try fixture.publish(StackFixture.published("a", "a.test")) }
+    #expect(enabling?.reason == .managersTooOld && publishing?.reason == .managersTooOld)
+  }
+
+  @Test(arguments: [true, false]) func aTakenPortIsRefused(isMesh: Bool) throws {
+    var fixture = try StackFixture()
+    var port = PublishedPort(hostPort: 443, containerPort: 443)
+    port.isMesh = isMesh
+    try fixture.publish(StackFixture.service("own") { $0.task.ports = [port] })
+    let error = #expect(throws: WarrenError.self) { try fixture.enableIngress() }
+    #expect(error?.message.contains("port 443, which service own publishes") == true)
+  }
+
+  @Test func aUsersStackOfTheSameNameIsLeftAlone() throws {
+    var fixture = try StackFixture()
+    try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack)
+    #expect(throws: WarrenError.self) { try fixture.enableIngress() }
+    let operation = try fixture.cluster.update { try $0.disableIngress() }
+    #expect(operation == nil)
+    try fixture.delete(IngressProxy.stack)
+    try fixture.enableIngress()
+    #expect(throws: WarrenError.self) { try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack) }
+  }
+
+  @Test func settingsFollowARollbackAndADeletion() throws {
+    var fixture = try StackFixture()
+    try fixture.enableIngress { $0.image = "traefik:one" }
+    try fixture.enableIngress { $0.image = "traefik:two" }
+    let context = Deploy.Context(sealer: fixture.sealer, now: fixture.cluster.now)
+    let deploy = try Deploy(rollingBack: IngressProxy.stack, to: 1, in: fixture.view, sealer: fixture.sealer) { "new" }
+    try fixture.cluster.update { _ = try deploy.apply(to: &$0, context) }
+    #expect(fixture.view.ingressSettings?.image == "traefik:one")
+    try fixture.delete(IngressProxy.stack)
+    #expect(fixture.view.cluster?.ingress == nil && fixture.view.services.isEmpty && fixture.view.networks.isEmpty)
+  }
+}

@@ -1,0 +1,118 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite struct PublishingTests {
+  private func enabled() throws -> StackFixture {
+    var fixture = try StackFixture()
+    try fixture.enableIngress()
+    return fixture
+  }
+
+  @Test func aNameMovesInOneDeployAndRestartsNothing() throws {
+    var fixture = try enabled()
+    try fixture.publish(StackFixture.published("a"), StackFixture.published("b", "x.test:80"))
+    let tasks = Set(fixture.view.tasks.map(\.id))
+    try fixture.publish(StackFixture.published("a", "x.test:80"), StackFixture.published("b"))
+    #expect(fixture.view.ingressHosts.map(\.id) == ["x.test a"])
+    #expect(Set(fixture.view.tasks.map(\.id)) == tasks)
+    try fixture.publish(StackFixture.published("renamed", "x.test:80"))
+    #expect(fixture.view.ingressHosts.map(\.id) == ["x.test renamed"])
+  }
+
+  @Test func aRollbackCannotTakeANameBack() throws {
+    var fixture = try enabled()
+    try fixture.publish(StackFixture.published("a", "x.test:80"))
+    try fixture.publish(StackFixture.published("a"))
+    try fixture.publish(StackFixture.published("b", "x.test:80"), stack: "other")
+    let error = #expect(throws: WarrenError.self) { try fixture.rollBack() }
+    #expect(error?.code == .alreadyExists)
+  }
+
+  @Test func ofTwoConcurrentClaimsOneIsRejected() throws {
+    var view = try enabled().view
+    var commands: [StoreCommand] = []
+    for name in ["a", "b"] {
+      var transaction = StoreTransaction(base: view)
+      try transaction.put(ClusterService(id: ServiceID(name), spec: try StackFixture.published(name, "x.test:80")))
+      _ = try transaction.claimHosts(of: [ServiceID(name)])
+      commands.append(transaction.command(at: .epoch))
+    }
+    _ = try view.apply(commands[0], index: 9000)
+    #expect(throws: StoreRejection.self) { try view.apply(commands[1], index: 9001) }
+  }
+
+  @Test func labelsShareANameOnlyByPath() throws {
+    var fixture = try enabled()
+    let api = StackFixture.labelled("api", rule: "Host(`x.test`) && PathPrefix(`/api`)")
+    try fixture.publish(StackFixture.published("a", "x.test:80"), api)
+    let refused = [
+      StackFixture.labelled("b", rule: "Host(`y.test`) || Host(\"X.test\")"),
+      StackFixture.labelled("b", rule: "Host(`x.test`) && PathPrefix(`/`)"),
+      StackFixture.labelled("b", rule: "PathPrefix(`/api`)&&Host(`x.test`)"),
+      StackFixture.labelled("b", rule: "Host(`y.test`)", router: "api"),
+    ]
+    for spec in refused {
+      let error = #expect(throws: WarrenError.self) { try fixture.publish(spec, stack: "other") }
+      #expect(error?.code == .alreadyExists)
+    }
+  }
+
+  @Test func whileTheIngressIsOffOnlyHTTPSCounts() throws {
+    var fixture = try StackFixture()
+    let labelled = StackFixture.labelled("b", rule: "Host(`x.test`)")
+    let warnings = try fixture.publish(StackFixture.published("a", "x.test:80"), labelled)
+    #expect(warnings.map(\.text) == ["x.test is not served: \(IngressHost.offProblem)"])
+    #expect(fixture.view.ingressHosts.isEmpty)
+    let conflicts = try fixture.enableIngress()
+    #expect(conflicts.map(\.object.name) == ["a", "b"])
+    let conditions = IngressConditions.find(ConditionInputs(view: fixture.view, now: fixture.cluster.now))
+    #expect(conditions.map(\.kind) == ["route-broken", "route-broken"])
+  }
+
+  @Test func labelsInReachOfAnotherTraefikStayItsOwn() throws {
+    var fixture = try enabled()
+    let own = StackFixture.service("own", image: "docker.io/traefik:v2")
+    try fixture.publish(own, StackFixture.labelled("b", rule: "Host(`y.test`)"), StackFixture.published("a", "x.test"))
+    #expect(fixture.view.ingressHosts.map(\.name) == ["x.test"])
+  }
+
+  @Test func theEvidentPortComesFromExposeThenPortsThenTheImage() throws {
+    var fixture = try enabled()
+    var spec = try StackFixture.published("a", "x.test")
+    try fixture.publish(spec)
+    #expect(fixture.view.ingressHosts.map(\.problem) == ["the service exposes no HTTP port; write x.test:PORT"])
+    var task = try fixture.runningTasks(of: "a")[0]
+    task.status.exposedPorts = ["22/tcp", "3000/tcp", "53/udp"]
+    try fixture.cluster.update { try $0.put(task) }
+    #expect(fixture.view.ingressHosts.map(\.port) == [3000])
+    spec.task.ports = [PublishedPort(hostPort: 9000, containerPort: 81)]
+    try fixture.publish(spec)
+    #expect(fixture.view.ingressHosts.map(\.port) == [81])
+    spec.task.container.options.exposedPorts = ["82/tcp"]
+    try fixture.publish(spec)
+    #expect(fixture.view.ingressHosts.map(\.port) == [82])
+    spec.task.container.options.exposedPorts.append("83/tcp")
+    let error = #expect(throws: WarrenError.self) { try fixture.publish(spec) }
+    #expect(error?.message.contains("ports 82, 83") == true)
+  }
+
+  @Test func onlyTheProxyGainsReachAndOnlyItsNodeGetsRecords() throws {
+    var fixture = try enabled()
+    let guest = try StackFixture.published("guest", "y.test:80") {
+      $0.task.network = .none
+      $0.task.networkOf = "vpn"
+    }
+    try fixture.publish(StackFixture.published("a", "x.test:80"), StackFixture.service("vpn"), guest)
+    let projection = IngressProjection(fixture.view, sealer: fixture.sealer)
+    let networks = try ["a", "vpn", IngressProxy.service].map {
+      Set(projection.reach.networks(of: try fixture.service($0).id))
+    }
+    #expect(networks.map(\.count) == [1, 1, 2])
+    #expect(networks[0].union(networks[1]) == networks[2])
+    #expect(projection.records(of: "n1", in: fixture.view).count == 2)
+    #expect(projection.records(of: "n2", in: fixture.view).isEmpty)
+  }
+}
