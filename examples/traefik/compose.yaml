@@ -1,4 +1,4 @@
-# Traefik on ports 80 and 443, with certificates from Let's Encrypt. See docs/guides/https.md.
+# Traefik on ports 80 and 443, with certificates from Let's Encrypt. See docs/guides/own-traefik.md.
 #
 #   ACME_EMAIL=you@example.com warren stack deploy -c examples/traefik/compose.yaml
 services:

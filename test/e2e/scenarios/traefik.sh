@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
-# The examples of docs/guides/https.md with the real Traefik and an ACME server; Traefik's other providers; Prometheus; the Docker CLI.
+# The examples of docs/guides/own-traefik.md with the real Traefik and an ACME server; Traefik's other providers;
+# Prometheus; the Docker CLI.
 machine_power_off
 for library in fleet probes programs; do
   # shellcheck source=/dev/null
