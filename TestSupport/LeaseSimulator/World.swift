@@ -70,7 +70,7 @@ final class World {
   func elect() {
     guard let winner = random.pick(managers.filter(hasQuorum)) else { return }
     if let old = leader {
-      after(time(upTo: 60)) { if old.machine.leader === old { old.machine.leader = nil } }
+      after(time(upTo: slowShare > 0 ? 60 : 2)) { if old.machine.leader === old { old.machine.leader = nil } }
     }
     leader = Leader(on: winner, in: self)
     winner.leader = leader

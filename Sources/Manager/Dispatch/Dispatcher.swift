@@ -15,6 +15,7 @@ package actor Dispatcher {
   let clock: any Clock<Duration>
   let downAfter: Duration
   let logger: Logger
+  let grantor: LeaderGrantor?
   let sealer: SecretSealer
 
   private let sessionCount = Gauge(label: "warren_worker_sessions")
@@ -50,8 +51,9 @@ package actor Dispatcher {
   ///   - downAfter: how long a worker may be away before its node counts as down.
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, downAfter: Duration = .seconds(10),
-    sealer: SecretSealer = .unavailable, logger: Logger
+    sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, logger: Logger
   ) {
+    self.grantor = grantor
     self.sealer = sealer
     self.store = store
     self.term = term
@@ -95,6 +97,7 @@ package actor Dispatcher {
       }
     }
     session.sealer = sealer
+    session.age = Stopwatch(clock)
     session.sendAll(store.view, of: id)
     let isFirst = sessions.isEmpty
     let older = sessions.updateValue(session, forKey: id)

@@ -30,6 +30,7 @@ struct WorkerSession {
   /// events, and then lacks records whose removal the worker has yet to be sent.
   var leftNetworks: [String: LogIndex] = [:]
   var hasCatalog = false
+  var age: Stopwatch?
   /// What the network records that the worker has been sent were made with.
   var reach = IngressReach()
   var sentIngress: Set<IngressRecord> = []

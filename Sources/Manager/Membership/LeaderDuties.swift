@@ -77,7 +77,16 @@ package final class LeaderDuties: Service {
 
   private func serve(_ leadership: Leadership) async {
     logger.notice("leadership.begun", metadata: ["term": "\(leadership.term)"])
-    let dispatcher = Dispatcher(store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, logger: logger)
+    let grantor = LeaderGrantor(store: store) { [log] in
+      _ = try await log.readBarrier()
+      // A barrier also succeeds on a follower.
+      let now = log.leadership
+      guard now.isLeader, now.term == leadership.term else {
+        throw WarrenError(.unavailable, "the leader changed; retry the request")
+      }
+    }
+    let dispatcher = Dispatcher(
+      store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, logger: logger)
     let loops = ControlLoops(store: store, term: leadership.term, now: now, logger: logger)
     let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
     let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)

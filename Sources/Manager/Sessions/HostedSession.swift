@@ -112,6 +112,7 @@ struct HostedSession: Sendable {
       switch request {
       case .update(let node): try await dispatcher.update(node: node, isHere: false)
       case .report(let updates): try await dispatcher.report(node: peer, updates)
+      case .leases(let requests): answer.leases = try await dispatcher.answer(requests, of: peer).map(\.wire)
       case .invalid(let error): throw error
       }
     } catch {

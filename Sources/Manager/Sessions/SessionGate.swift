@@ -9,6 +9,7 @@ struct SessionGate {
   enum Request {
     case update(ClusterNode)
     case report([TaskStatusUpdate])
+    case leases([LeaseRequest])
     /// Cannot be read; only this is answered.
     case invalid(WarrenError)
   }
@@ -20,7 +21,8 @@ struct SessionGate {
   }
 
   /// Requests a worker may leave unanswered: ours sends the next report when the last was taken in, and now and then its node beside it.
-  static let mostRequests = 4
+  /// One more is for its leases.
+  static let mostRequests = 5
   /// Heartbeats between two of ours: four times as many as a worker sends that is told to send as often as we do.
   static let mostHeartbeats = 16
 
@@ -54,8 +56,9 @@ struct SessionGate {
       return .open(try own(ClusterNode(wire: open.node)))
     case .node(let update): return try admit(read(update), number: update.number)
     case .report(let report): return try admit(read(report), number: report.number)
+    case .leases(let asked): return try admit(.leases(asked.requests.map(LeaseRequest.init)), number: asked.number)
     // A message of a later version means nothing here.
-    case .heartbeat, .leases, nil:
+    case .heartbeat, nil:
       heartbeats += 1
       if heartbeats > Self.mostHeartbeats + busyTicks { throw flood("heartbeats") }
       return .none

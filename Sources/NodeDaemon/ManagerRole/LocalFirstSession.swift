@@ -36,6 +36,11 @@ struct LocalFirstSession: ManagerSession {
     try await dispatcher.update(node: node)
   }
 
+  func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] {
+    guard let dispatcher = local() else { return try await network.askForLeases(node, requests) }
+    return try await dispatcher.answer(requests, of: node)
+  }
+
   func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
     guard let dispatcher = current.withLockedValue({ $0 }) else { return try await network.report(node, updates) }
     try await dispatcher.report(node: node, updates)

@@ -21,7 +21,7 @@ final class ManagerLink: Sendable {
     var end: (any Error)?
     var lastNumber: UInt64 = 0
     /// Requests that are not answered yet.
-    var waiting: [UInt64: CheckedContinuation<Void, any Error>] = [:]
+    var waiting: [UInt64: CheckedContinuation<Warren_V1_Answer, any Error>] = [:]
     /// Operations that the manager has not said to be over.
     var operations: [UInt64: AsyncStream<Never>.Continuation] = [:]
     /// Those among them that would have to start again in another session.
@@ -149,7 +149,8 @@ extension ManagerLink {
     switch message.message {
     case .opened(let opened): wasOpened(opened)
     case .assignment(let part): if let assignment = try assembled(part) { assignmentSink.yield(assignment) }
-    case .answer(let answer): answered(answer.number, answer.hasError ? WarrenError(wire: answer.error) : nil)
+    case .answer(let answer):
+      answered(answer.number, answer.hasError ? .failure(WarrenError(wire: answer.error)) : .success(answer))
     case .managers(let list):
       if !list.managers.isEmpty { state.withLockedValue { $0.pulse.hasAlternative = list.managers.count > 1 } }
       await learned(list.managers.map { ManagerAddress(wire: $0) })
@@ -186,9 +187,9 @@ extension ManagerLink {
     try state.withLockedValue { try $0.assembly.add(part) }
   }
 
-  private func answered(_ number: UInt64, _ error: (any Error)?) {
+  private func answered(_ number: UInt64, _ result: Result<Warren_V1_Answer, any Error>) {
     let continuation = state.withLockedValue { $0.waiting.removeValue(forKey: number) }
-    continuation?.resume(with: error.map { Result<Void, any Error>.failure($0) } ?? .success(()))
+    continuation?.resume(with: result)
   }
 
   /// Waits until the manager has registered the node.
@@ -207,23 +208,24 @@ extension ManagerLink {
 
   /// Asks for something, and waits until the manager says that it is done.
   /// - Parameter message: makes the message with the number that it gets.
-  func request(_ message: @Sendable (UInt64) -> Warren_V1_WorkerMessage) async throws {
+  @discardableResult
+  func request(_ message: @Sendable (UInt64) -> Warren_V1_WorkerMessage) async throws -> Warren_V1_Answer {
     let number = state.withLockedValue { state in
       state.lastNumber += 1
       return state.lastNumber
     }
-    try await withTaskCancellationHandler {
+    return try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         let end = state.withLockedValue { state in
           if state.end == nil { state.waiting[number] = continuation }
           return state.end
         }
         if let end { return continuation.resume(throwing: end) }
-        if Task.isCancelled { return answered(number, CancellationError()) }
+        if Task.isCancelled { return answered(number, .failure(CancellationError())) }
         outgoingSink.yield(message(number))
       }
     } onCancel: {
-      answered(number, CancellationError())
+      answered(number, .failure(CancellationError()))
     }
   }
 

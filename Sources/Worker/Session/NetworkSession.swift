@@ -152,6 +152,16 @@ package actor NetworkSession: ManagerSession {
     }
   }
 
+  package func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] {
+    let answer = try await current().request { number in
+      .with {
+        $0.leases.number = number
+        $0.leases.requests = requests.map(\.wire)
+      }
+    }
+    return answer.leases.map(LeaseAnswer.init)
+  }
+
   /// Through the manager that the session is with. False without a session.
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     guard let link, !link.isOver else { return false }

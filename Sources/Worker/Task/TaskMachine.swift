@@ -297,6 +297,10 @@ package struct TaskMachine: Sendable {
 
   mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action] {
     if isInterrupted { return endInterruptedAttempt() }
+    // The container is not to blame, so the restart policy has no say. A run never starts twice.
+    if message == ExitStatus.lostItsLease, record.task.run == nil {
+      return remove(then: .restart(after: .zero, message: message))
+    }
     let decision = record.restarts.attemptEnded(outcome, ranFor: ranFor, policy: record.task.spec.restart, now: now)
     switch decision {
     case .giveUp(.failed, _) where record.task.run != nil: return remove(then: .end(.failed, message: message))

@@ -69,7 +69,7 @@ package final class TaskSupervisor: Sendable {
   package func run() async {
     var machine = TaskMachine(record: record, boot: around.boot)
     mailbox.yield(.begin(found))
-    around.lifecycle.warnings.setReceiver(of: id) { self.send(.warning($0)) }
+    around.lifecycle.warnings.setReceiver(of: id) { self.send($0) }
     defer { around.lifecycle.warnings.setReceiver(of: id, nil) }
     await withDiscardingTaskGroup { group in
       var creation: Task<Void, Never>?

@@ -1,16 +1,18 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// Delivers a warning from any part of the worker to the status of its task.
+/// Delivers a warning, or the loss of a lease, from any part of the worker to its task.
 package final class TaskWarnings: Sendable {
-  private let receivers = NIOLockedValueBox<[TaskID: @Sendable (String) -> Void]>([:])
+  private let receivers = NIOLockedValueBox<[TaskID: @Sendable (TaskMachine.Event) -> Void]>([:])
 
   package init() {}
 
   /// Does nothing for a task that is not on this node.
-  package func add(_ text: String, to task: TaskID) { receivers.withLockedValue { $0[task] }?(text) }
+  package func add(_ text: String, to task: TaskID) { send(.warning(text), to: task) }
 
-  func setReceiver(of task: TaskID, _ receiver: (@Sendable (String) -> Void)?) {
+  func send(_ event: TaskMachine.Event, to task: TaskID) { receivers.withLockedValue { $0[task] }?(event) }
+
+  func setReceiver(of task: TaskID, _ receiver: (@Sendable (TaskMachine.Event) -> Void)?) {
     receivers.withLockedValue { $0[task] = receiver }
   }
 }

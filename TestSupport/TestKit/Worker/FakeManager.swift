@@ -38,6 +38,8 @@ package actor FakeManager: ManagerSession {
     self.node = node
   }
 
+  package func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] { [] }
+
   package func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {
     if let refusal { throw refusal }
     if lostReports > 0 {

@@ -1,0 +1,46 @@
+import Glibc
+
+/// A change to the fence of a network namespace, which drops all but loopback traffic unless a kernel timer runs.
+///
+/// The rules are inside the namespace. So they cover every path to it, and a firewall reload on the host leaves them.
+/// A timer is started before the lease is asked for, and chosen after the grant. However long the daemon or `nft` is
+/// held up at any point, the fence closes no later than the lease ends.
+package enum FenceRules: Hashable, Sendable {
+  /// Does not affect traffic.
+  case startTimer(UInt32, Duration)
+  /// Lets traffic pass while that timer runs.
+  case open(timer: UInt32)
+  case close
+  case remove
+
+  private static let table = "inet warren_fence"
+
+  /// One nftables transaction.
+  package var script: String {
+    let base = "table \(Self.table) { set timers { type mark; flags timeout; }; }\n"
+    switch self {
+    case .startTimer(let timer, let length):
+      return base + "add element \(Self.table) timers { \(timer) timeout \(Int(length / .milliseconds(1)))ms }\n"
+    // nft looks up no constants, so the expression makes one.
+    case .open(let timer): return base + Self.chains(accepting: ["meta mark & 0 | \(timer) @timers"])
+    case .close: return base + Self.chains(accepting: [])
+    case .remove: return base + "delete table \(Self.table)\n"
+    }
+  }
+
+  /// These two hooks also see what a VPN container forwards.
+  private static func chains(accepting matches: [String]) -> String {
+    let lines = [("prerouting", "iif lo"), ("postrouting", "oif lo")].flatMap { hook, loopback in
+      [
+        "add chain \(table) \(hook) { type filter hook \(hook) priority -500; policy drop; }\n",
+        "flush chain \(table) \(hook)\n",
+      ] + ([loopback] + matches).map { "add rule \(table) \(hook) \($0) accept\n" }
+    }
+    return lines.joined()
+  }
+
+  package func write(in namespace: String) async throws {
+    if self == .remove, access(namespace, F_OK) != 0 { return }
+    try await Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: script)
+  }
+}

@@ -1,0 +1,107 @@
+import ClusterModel
+import Foundation
+package import HostNetwork
+package import Logging
+import Orchestration
+
+/// Keeps the fences of network namespaces. A namespace is named by the id of the container that owns it.
+///
+/// `startTimers` and `follow` must not overlap.
+package actor FenceKeeper {
+  package typealias Write = @Sendable (FenceRules, _ namespace: String) async throws -> Void
+
+  /// A reference, so that a write which is under way does not count for a new namespace of the same name.
+  private final class Fence {
+    /// By a time shortly before the kernel started them.
+    var timers: [Duration: UInt32] = [:]
+    var written: FenceRules?
+    var failures = 0
+    var lastError = ""
+  }
+
+  /// Has an entry for each namespace that may have a fence, so that the next daemon can remove it.
+  private let markers: DirectoryEntries
+  private let write: Write
+  private let logger: Logger
+  private var fences: [String: Fence] = [:]
+
+  package init(directory: String, logger: Logger, write: @escaping Write) {
+    markers = DirectoryEntries(root: directory)
+    self.write = write
+    self.logger = logger
+    for name in markers.names { fences[name] = Fence() }
+  }
+
+  func isArmed(_ namespace: String) -> Bool { fences[namespace]?.written != nil }
+  func isOpen(_ namespace: String) -> Bool { isArmed(namespace) && fences[namespace]?.written != .close }
+
+  /// Why its rules cannot be written. One failure is usual while a container is removed.
+  func failure(of namespace: String) -> String? { fences[namespace].flatMap { $0.failures > 2 ? $0.lastError : nil } }
+
+  /// The namespace was made anew, without rules.
+  func reset(_ namespace: String) { fences[namespace]? = Fence() }
+
+  /// Call it before the leases are asked for.
+  func startTimers(in namespaces: [String], now: Duration) async {
+    await withDiscardingTaskGroup { group in
+      for namespace in namespaces { group.addTask { await self.startTimer(in: namespace, now: now) } }
+    }
+  }
+
+  /// - Parameter others: the goal of the fences that are not named.
+  func follow(_ goals: [String: FenceGoal], others: FenceGoal) async {
+    await withDiscardingTaskGroup { group in
+      for namespace in Set(goals.keys).union(fences.keys) {
+        group.addTask { await self.follow(goals[namespace] ?? others, in: namespace) }
+      }
+    }
+  }
+
+  private func startTimer(in namespace: String, now: Duration) async {
+    let fence = fence(of: namespace)
+    // Random, so that it does not restart the timer that an earlier daemon's rules name.
+    let timer = UInt32.random(in: 1..<UInt32.max)
+    fence.timers = fence.timers.filter { $0.key + LeaseTerms.duration > now }
+    if await apply(.startTimer(timer, LeaseTerms.duration), to: fence, in: namespace) { fence.timers[now] = timer }
+  }
+
+  private func follow(_ goal: FenceGoal, in namespace: String) async {
+    let fence = fence(of: namespace)
+    let rules: FenceRules? =
+      switch goal {
+      case .closed: .close
+      case .unchanged: nil
+      case .open(let start): fence.timers[start].map { .open(timer: $0) }
+      case .absent: .remove
+      }
+    guard let rules, rules != fence.written else { return }
+    if rules == .remove { fence.written = nil }
+    guard await apply(rules, to: fence, in: namespace) else { return }
+    fence.written = rules
+    fence.failures = 0
+    guard rules == .remove else { return }
+    fences[namespace] = nil
+    try? markers.remove(namespace)
+  }
+
+  private func fence(of namespace: String) -> Fence {
+    let fence = fences[namespace] ?? Fence()
+    fences[namespace] = fence
+    return fence
+  }
+
+  private func apply(_ rules: FenceRules, to fence: Fence, in namespace: String) async -> Bool {
+    do {
+      try FileManager.default.createDirectory(atPath: markers.path(namespace), withIntermediateDirectories: true)
+      try await write(rules, namespace)
+      return true
+    } catch {
+      fence.failures += 1
+      fence.lastError = (error as? WarrenError)?.message ?? "\(error)"
+      if fence.failures == 3 {
+        logger.error("fence.not-written", metadata: ["container": "\(namespace)", "error": "\(error)"])
+      }
+      return false
+    }
+  }
+}

@@ -1,0 +1,247 @@
+package import ClusterModel
+package import Logging
+import Orchestration
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// Renews the leases of the standby groups whose primary this node is, and lets containers run only with them.
+///
+/// See docs/design/failover.md.
+package actor LeaseReconciler: NodeReconciler {
+  package typealias AskLeader = @Sendable ([LeaseRequest]) async throws -> [LeaseAnswer]
+  package typealias AskPeer = @Sendable ([UInt8], NodeID, StandbyPlan) async throws -> [UInt8]
+
+  private struct Container {
+    var value: TaskContainer
+    /// Empty with the host's network. Several when it is not known which one an adopted container has joined.
+    var namespaces: [String]
+  }
+
+  private static let pollInterval = Duration.milliseconds(50)
+
+  private let journal: Journal
+  private let fences: FenceKeeper
+  private let mailboxes: TaskWarnings
+  private let askLeader: AskLeader
+  private let askPeer: AskPeer
+  private let clock: any Clock<Duration>
+  private let stopwatch: Stopwatch
+  private let logger: Logger
+  private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private var table: LeaseTable
+  private var file: LeasedDataFile
+  /// Also those without a lease: their data may get a standby while they run.
+  private var containers: [String: Container] = [:]
+  private var stopped: Set<String> = []
+  private var isRestored = false
+  private var isRoundDue = true
+  private var isAskingLeader = false
+
+  /// - Parameter path: of the file that lists the tasks which need a lease.
+  package init(
+    node: NodeID, path: String, journal: Journal, fences: FenceKeeper, warnings: TaskWarnings,
+    clock: any Clock<Duration> = .continuous, logger: Logger, askLeader: @escaping AskLeader,
+    askPeer: @escaping AskPeer
+  ) {
+    self.journal = journal
+    self.fences = fences
+    self.askLeader = askLeader
+    self.askPeer = askPeer
+    self.clock = clock
+    self.logger = logger
+    mailboxes = warnings
+    stopwatch = Stopwatch(clock)
+    let file = LeasedDataFile(path: path, logger: logger)
+    self.file = file
+    table = LeaseTable(node: node, leased: file.saved)
+  }
+
+  package func take(_ state: Assignment) async {
+    table.take(state, now: stopwatch.elapsed)
+    file.save(table.leased)
+    if state.isComplete || !state.standbys.isEmpty { requestRound() }
+  }
+
+  package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
+    adopt(running.map(\.container))
+    for adopted in running { table.adopt(adopted.container.task) }
+    isRestored = true
+    requestRound()
+    return []
+  }
+
+  package nonisolated func prepare(
+    _ request: ContainerRequest, create: CreateContainer
+  ) async throws -> CreatedContainer {
+    try await admit(request)
+    let created = try await create(request.inputs)
+    // Now its namespace exists, and its process does not run yet.
+    await add(request.container, in: request.inputs.networkOwner ?? request.container)
+    try await admit(request)
+    return created
+  }
+
+  package func release(_ containerID: String) async {
+    containers[containerID] = nil
+    if stopped.remove(containerID) != nil { wakeups.continuation.yield() }
+  }
+
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async {
+    let tasks = await wanted().tasks
+    table.keep(tasks)
+  }
+
+  /// Whether a copy under this plan may be promoted unattended. It waits a few seconds for the first grant.
+  package func isFenced(_ plan: StandbyPlan) async -> Bool {
+    guard plan.policy.failover == .auto, !plan.isTemporary else { return false }
+    for _ in 0..<25 {
+      if await isFencedNow(plan) { return true }
+      guard (try? await clock.sleep(for: .milliseconds(200))) != nil else { break }
+    }
+    return false
+  }
+
+  private func isFencedNow(_ plan: StandbyPlan) async -> Bool {
+    let durable = await journal.leaseTerms(ofGroup: plan.id)
+    guard isRestored, let lease = table.leases[plan.id], lease.plan.generation == plan.generation else { return false }
+    var isArmed = table.leased.isSubset(of: file.saved)
+    for container in containers.values where lease.covers(container.value.task) {
+      if container.namespaces.isEmpty { isArmed = false }
+      for namespace in container.namespaces where await !fences.isArmed(namespace) { isArmed = false }
+    }
+    return lease.holder.isFenced(durable: durable, isArmed: isArmed)
+  }
+
+  private func adopt(_ running: [TaskContainer]) {
+    containers = [:]
+    for container in running {
+      let name = container.task.spec.networkOf.lowercased()
+      let owners = name.isEmpty ? [container] : running.filter { $0.task.serviceName.lowercased() == name }
+      let namespaces = owners.filter { $0.task.spec.network != .host }.map(\.id)
+      containers[container.id] = Container(value: container, namespaces: namespaces)
+    }
+  }
+
+  private func add(_ container: TaskContainer, in owner: TaskContainer) async {
+    await fences.reset(container.id)
+    let namespaces = owner.task.spec.network == .host ? [] : [owner.id]
+    containers[container.id] = Container(value: container, namespaces: namespaces)
+    if table.verdict(on: container.task, now: stopwatch.elapsed).fence != .absent { requestRound() }
+  }
+
+  private func admit(_ request: ContainerRequest) async throws {
+    // The usual wait for one answer is not worth a report.
+    let quietUntil = stopwatch.elapsed + .seconds(1)
+    var reported: String?
+    table.note(request.container.task)
+    file.save(table.leased)
+    while let reason = await reasonToWait(request.container) {
+      if reason != reported, stopwatch.elapsed >= quietUntil {
+        reported = reason
+        request.progress(reason)
+        logger.notice("lease.awaited", metadata: ["task": "\(request.container.task.id)", "reason": "\(reason)"])
+      }
+      try await clock.sleep(for: Self.pollInterval)
+    }
+    if reported != nil { request.progress("") }
+  }
+
+  private func reasonToWait(_ container: TaskContainer) async -> String? {
+    let verdict = table.verdict(on: container.task, now: stopwatch.elapsed)
+    if let reason = verdict.reasonToWait { return reason }
+    guard verdict.fence != .absent, let created = containers[container.id] else { return nil }
+    guard let namespace = created.namespaces.first else {
+      return "the host's network cannot be fenced; set the failover of its volumes to manual"
+    }
+    if await fences.isOpen(namespace) { return nil }
+    return await fences.failure(of: namespace).map { "its fence cannot be set up: \($0)" } ?? "waiting for its fence"
+  }
+}
+
+// Renewal.
+extension LeaseReconciler {
+  package func run() async {
+    // Fences must not close while containerd is slow to list what runs.
+    if !table.leases.isEmpty, let records = try? await journal.load(), !isRestored {
+      let boot = BootID.current()
+      let started = records.filter { $0.startedIn == boot && !$0.status.state.isTerminal }
+      adopt(started.map { TaskContainer(task: $0.task, attempt: $0.attempt) })
+    }
+    await withDiscardingTaskGroup { group in
+      group.addTask { [clock] in
+        repeat { await self.requestRound() } while (try? await clock.sleep(for: LeaseTerms.renewalInterval)) != nil
+      }
+      for await _ in wakeups.stream {
+        if isRoundDue {
+          let round = await beginRound()
+          group.addTask { await self.renewAtLeader(round) }
+          for plan in round.plans.values { group.addTask { await self.renewAtStandby(plan, round) } }
+        }
+        await enforce()
+      }
+    }
+  }
+
+  private func requestRound() {
+    isRoundDue = true
+    wakeups.continuation.yield()
+  }
+
+  private func beginRound() async -> LeaseRound {
+    isRoundDue = false
+    let round = LeaseRound(askedAt: stopwatch.elapsed, plans: table.leases.mapValues(\.plan))
+    await fences.startTimers(in: Array(goals.keys), now: round.askedAt)
+    return round
+  }
+
+  private func renewAtLeader(_ round: LeaseRound) async {
+    let running = Set(containers.values.map(\.value.task.id))
+    let requests = round.plans.values.map(\.leaseRequest) + table.releaseRequests(running: running)
+    // A session takes only a few requests at once. One that hangs ends with the session.
+    if requests.isEmpty || isAskingLeader { return }
+    isAskingLeader = true
+    defer { isAskingLeader = false }
+    guard let answers = try? await askLeader(requests) else { return }
+    for (request, answer) in zip(requests, answers) { table.take(answer, to: request, from: .leader, in: round) }
+    wakeups.continuation.yield()
+  }
+
+  private func renewAtStandby(_ plan: StandbyPlan, _ round: LeaseRound) async {
+    guard let standby = plan.standbyNode else { return }
+    do {
+      let reply = try await askPeer(plan.leaseRequest.wire.serializedBytes(), standby, plan)
+      let answer = LeaseAnswer(wire: try Warren_V1_LeaseAnswer(serializedBytes: reply))
+      table.take(answer, to: plan.leaseRequest, from: .standby(standby), in: round)
+      wakeups.continuation.yield()
+    } catch {
+      logger.debug("lease.standby-silent", metadata: ["node": "\(standby)", "error": "\(error)"])
+    }
+  }
+
+  /// Of the namespaces that need a fence.
+  private var goals: [String: FenceGoal] {
+    var goals: [String: FenceGoal] = [:]
+    for container in containers.values {
+      let goal = table.verdict(on: container.value.task, now: stopwatch.elapsed).fence
+      for namespace in container.namespaces where goal < goals[namespace] ?? .absent { goals[namespace] = goal }
+    }
+    return goals
+  }
+
+  private func enforce() async {
+    await fences.follow(goals, others: isRestored ? .absent : .unchanged)
+    for (id, container) in containers {
+      let task = container.value.task
+      let goal = table.verdict(on: task, now: stopwatch.elapsed).fence
+      if goal == .closed {
+        // Repeated, because a container that is just starting ignores it.
+        mailboxes.send(.broken(attempt: container.value.attempt, reason: ExitStatus.lostItsLease), to: task.id)
+        if stopped.insert(id).inserted { logger.warning("lease.lost", metadata: ["task": "\(task.id)"]) }
+      } else if goal != .absent, let name = container.namespaces.first, let failure = await fences.failure(of: name) {
+        mailboxes.add("its fence cannot be renewed: \(failure)", to: task.id)
+      }
+    }
+    file.save(table.leased)
+  }
+}

@@ -1,0 +1,123 @@
+import ClusterModel
+import Orchestration
+
+/// The leases of a node, and what follows from them for each task. Pure.
+struct LeaseTable {
+  struct Lease {
+    var plan: StandbyPlan
+    var holder: LeaseHolder
+
+    func covers(_ data: String) -> Bool { plan.group.members.values.contains(data) }
+    func covers(_ task: ClusterTask) -> Bool { task.dataBindings.contains { covers($0.dataID) } }
+  }
+
+  struct Verdict {
+    /// A running container is stopped when this is `closed`.
+    var fence = FenceGoal.absent
+    /// Nil when a container may start.
+    var reasonToWait: String?
+  }
+
+  private let node: NodeID
+  /// Of the groups whose primary this node is.
+  private(set) var leases: [StandbyPlan.ID: Lease] = [:]
+  private(set) var leased: Set<LeasedData>
+  private var superseded: Set<LeasedData> = []
+  /// The assigned tasks that have not ended.
+  private var tasks: [TaskID: ClusterTask] = [:]
+
+  init(node: NodeID, leased: Set<LeasedData>) {
+    self.node = node
+    self.leased = leased
+  }
+
+  mutating func take(_ state: Assignment, now: Duration) {
+    let before = leases
+    if state.isComplete {
+      leases = [:]
+      tasks = [:]
+    }
+    for id in state.standbys.removed { leases[id] = nil }
+    for plan in state.standbys.updated {
+      var holder = before[plan.id]?.holder ?? LeaseHolder(plan.group.leaseTerms, now: now)
+      holder.follow(plan.group.leaseTerms, now: now)
+      leases[plan.id] = plan.primary == node && !plan.isTemporary ? Lease(plan: plan, holder: holder) : nil
+    }
+    for id in state.tasks.removed { tasks[id] = nil }
+    for task in state.tasks.updated where !task.dataBindings.isEmpty {
+      tasks[task.id] = task.status.state.isTerminal ? nil : task
+    }
+    for task in tasks.values { note(task) }
+  }
+
+  mutating func note(_ task: ClusterTask) {
+    for binding in task.dataBindings where isCovered(binding.dataID) {
+      leased.insert(LeasedData(task.id, dataID: binding.dataID))
+    }
+  }
+
+  mutating func adopt(_ task: ClusterTask) {
+    note(task)
+    for (id, lease) in leases where lease.covers(task) { leases[id]?.holder.adoptWriter() }
+  }
+
+  /// Forgets the tasks that are neither assigned nor among these.
+  mutating func keep(_ present: Set<TaskID>) {
+    leased = leased.filter { present.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil }
+    superseded.formIntersection(leased)
+  }
+
+  /// What only the leader can answer.
+  func releaseRequests(running: Set<TaskID>) -> [LeaseRequest] {
+    leased.filter { !isCovered($0.dataID) && (running.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil) }
+      .map { .release(task: TaskID($0.task), dataID: $0.dataID) }
+  }
+
+  mutating func take(_ answer: LeaseAnswer, to request: LeaseRequest, from role: LeaseGrantor.Role, in round: LeaseRound) {
+    switch request {
+    case .lease(let group, _):
+      guard let asked = round.plans[group]?.group.leaseTerms else { return }
+      leases[group]?.holder.take(answer, from: role, asked: asked, askedAt: round.askedAt)
+    case .release(let task, let data):
+      let use = LeasedData(task, dataID: data)
+      if answer == .superseded { superseded.insert(use) } else { superseded.remove(use) }
+      if answer == .granted, !isCovered(data) { leased.remove(use) }
+    }
+  }
+
+  func verdict(on task: ClusterTask, now: Duration) -> Verdict {
+    let verdicts = task.dataBindings.flatMap { binding -> [Verdict] in
+      let name = binding.path.isEmpty ? "volume \(binding.name)" : binding.path
+      let holders = leases.values.filter { $0.covers(binding.dataID) }.map(\.holder)
+      let use = LeasedData(task.id, dataID: binding.dataID)
+      guard holders.isEmpty, leased.contains(use) else { return holders.map { Self.verdict(of: $0, on: name, now: now) } }
+      if superseded.contains(use) { return [Self.supersededVerdict(name)] }
+      return [Verdict(fence: .unchanged, reasonToWait: "waiting for a manager to confirm that \(name) has not failed over")]
+    }
+    return Verdict(fence: verdicts.map(\.fence).min() ?? .absent, reasonToWait: verdicts.compactMap(\.reasonToWait).min())
+  }
+
+  private static func verdict(of holder: LeaseHolder, on name: String, now: Duration) -> Verdict {
+    if holder.isSuperseded { return supersededVerdict(name) }
+    var verdict = Verdict()
+    if holder.terms.isAutomatic { verdict.fence = holder.leaseStart.map { .open(from: $0) } ?? .unchanged }
+    if holder.mustStop(now: now) { verdict.fence = .closed }
+    if holder.mayStart(now: now) { return verdict }
+    let grantors = "a manager" + (holder.terms.standby.map { " or node \($0)" } ?? "")
+    let cause =
+      holder.terms.promotion == nil ? "\(grantors) must confirm that it has not failed over" : "a failover is under way"
+    verdict.reasonToWait = "waiting for the lease on \(name): \(cause)"
+    return verdict
+  }
+
+  private static func supersededVerdict(_ name: String) -> Verdict {
+    Verdict(fence: .closed, reasonToWait: "not started, because this node's copy of \(name) is superseded")
+  }
+
+  private func isCovered(_ data: String) -> Bool { leases.values.contains { $0.covers(data) } }
+}
+
+extension ClusterTask {
+  /// Read-only ones too: a reader would serve superseded data.
+  fileprivate var dataBindings: [VolumeBinding] { volumes + paths }
+}

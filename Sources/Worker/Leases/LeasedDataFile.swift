@@ -1,0 +1,29 @@
+import ClusterSecurity
+import FoundationEssentials
+import Logging
+
+/// Keeps `LeasedData` apart from the journal: when that is lost, tasks come back from their containers, but no plan does.
+struct LeasedDataFile {
+  private let file: PrivateFile
+  private let logger: Logger
+  private(set) var saved: Set<LeasedData> = []
+
+  /// A damaged file counts as empty. The journaled plans fill it again.
+  init(path: String, logger: Logger) {
+    file = PrivateFile(path)
+    self.logger = logger
+    do { saved = try file.read().map { try JSONDecoder().decode(Set<LeasedData>.self, from: Data($0)) } ?? [] } catch {
+      logger.error("lease.record-unreadable", metadata: ["path": "\(path)", "error": "\(error)"])
+    }
+  }
+
+  mutating func save(_ leased: Set<LeasedData>) {
+    if leased == saved { return }
+    do {
+      try file.write(Array(JSONEncoder().encode(leased)))
+      saved = leased
+    } catch {
+      logger.warning("lease.record-not-written", metadata: ["error": "\(error)"])
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package import ClusterModel
+import Orchestration
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// Grants the leases of the standby groups whose standby this node has. It needs no manager.
+package actor StandbyGrantor: NodeReconciler, LeaseOperations {
+  private let journal: Journal
+  private let stopwatch: Stopwatch
+  private let newGrantor: LeaseGrantor
+  private var terms: [StandbyPlan.ID: LeaseTerms] = [:]
+  /// Kept when a plan goes: it may return while a grant still runs.
+  private var grantors: [StandbyPlan.ID: LeaseGrantor] = [:]
+
+  package init(node: NodeID, journal: Journal, clock: any Clock<Duration> = .continuous) {
+    self.journal = journal
+    stopwatch = Stopwatch(clock)
+    newGrantor = LeaseGrantor(.standby(node))
+  }
+
+  package func take(_ state: Assignment) async {
+    if state.isComplete { terms = [:] }
+    for id in state.standbys.removed { terms[id] = nil }
+    for plan in state.standbys.updated { terms[plan.id] = plan.group.leaseTerms }
+  }
+
+  /// Answers a peer that has proved the group's key. An empty answer is a refusal.
+  package func answer(_ bytes: [UInt8], inGroup group: String) -> [UInt8] {
+    guard let terms = terms[group], let request = try? Warren_V1_LeaseRequest(serializedBytes: bytes) else { return [] }
+    // An epoch has one primary, and only that node asks with it.
+    let answer = grantors[group, default: newGrantor].answer(
+      terms.primary, epoch: request.epoch, terms: terms, now: stopwatch.elapsed)
+    return (try? answer.wire.serializedBytes()) ?? []
+  }
+
+  package func grantorStatus(ofGroup group: String) async -> GrantorStatus {
+    let durable = await journal.leaseTerms(ofGroup: group)
+    return grantors[group, default: newGrantor].status(terms: terms[group], durable: durable, now: stopwatch.elapsed)
+  }
+}
+
+extension Journal {
+  /// Reconcilers also take plans that a failing disk has refused. This is what the next daemon would find.
+  func leaseTerms(ofGroup group: String) async -> LeaseTerms? {
+    try? await standbyPlans().records.first { $0.id == group }?.group.leaseTerms
+  }
+}
