@@ -46,6 +46,9 @@ for purpose in "$@"; do
       need dnsmasq dnsmasq-base
       need tcpdump tcpdump
       need restic restic
+      need rsync rsync
+      need lego lego
+      need keepalived keepalived
       need ssh openssh-client
       need_file '/usr/lib/*/libwrap.so.0' libwrap0
       need musl-gcc musl-tools

@@ -21,5 +21,5 @@ grep -o 'examples/[a-z]*/compose.yaml' docs/guides/own-traefik.md | while read -
   cmp "$example" "$work/share/warren/$example"
   cmp "$example" "$work/deb/usr/share/warren/$example"
 done
-dpkg-deb --field "$work"/*.deb Recommends | grep -w restic
+for name in keepalived lego restic rsync; do dpkg-deb --field "$work"/*.deb Recommends | grep -w "$name"; done
 "$(program actionlint)"
