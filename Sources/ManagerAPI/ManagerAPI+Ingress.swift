@@ -11,13 +11,15 @@ extension ManagerAPI {
   package func enableIngress(
     request: Warren_V1_EnableIngressRequest, context: ServerContext
   ) async throws -> Warren_V1_EnableIngressResponse {
-    let change = IngressChange(request, newID: newServiceID())
+    let choice = try await chooseAddress(for: request)
+    let change = IngressChange(request, newID: newServiceID(), address: choice?.address)
     let findings = try await store.update { try change.apply(to: &$0, .init(sealer: sealer, now: store.now())) }
     let view = store.view
     return .with {
       if let settings = view.ingressSettings { $0.settings = settings.wire }
       if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
       $0.findings = findings.map(\.wire)
+      $0.addressWarnings = choice?.warnings ?? []
     }
   }
 
@@ -34,12 +36,16 @@ extension ManagerAPI {
     request: Warren_V1_GetIngressRequest, context: ServerContext
   ) async throws -> Warren_V1_GetIngressResponse {
     let view = try await currentView()
+    let holders = await addressHolders(in: view)
     let (page, next) = try Pager(request.page).page(view.declaredHosts, by: \.id) { answer($0, in: view) }
     return try .with {
       if let settings = view.ingressSettings { $0.settings = settings.wire }
       if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
       $0.composeFile = try IngressStack.composeFile(of: view.ingressProxy?.spec)
       $0.problems = view.ingressProblems
+      $0.problems += view.addressProblems(now: store.now())
+      $0.addressHolders = holders.map(\.rawValue)
+      $0.addressBackups = view.addressNodes(.backup).map(\.id.rawValue)
       $0.hosts = page
       $0.nextPageToken = next
     }

@@ -11,6 +11,7 @@ struct IngressEnable: AsyncParsableCommand {
     commandName: "enable", abstract: "Run the proxy on ports 80 and 443 of every node, or change its settings.",
     discussion: example(
       "warren ingress enable --email you@example.com", "warren ingress enable --constraint node.labels.edge==yes",
+      "warren ingress enable --address 192.168.1.50",
       note: "Options that are left out keep their values. Enabling accepts the ACME server's terms of service."))
 
   @Option(help: ArgumentHelp("Contact of the ACME account. Required the first time.", valueName: "address"))
@@ -26,12 +27,16 @@ struct IngressEnable: AsyncParsableCommand {
   @Flag(help: "Run on every node again.") var noConstraints = false
   @Option(help: ArgumentHelp("An image of Traefik 3.7 or later (default: \(IngressProxy.defaultImage))."))
   var image: String?
+  @Option(help: ArgumentHelp("A free address of the LAN, held by one node whose proxy is ready.", valueName: "ipv4"))
+  var address: String?
+  @Flag(help: "Remove the floating address.") var noAddress = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
     if noConstraints, !constraint.isEmpty { throw ValidationError("give --constraint or --no-constraints, not both") }
+    if noAddress, address != nil { throw ValidationError("give --address or --no-address, not both") }
   }
 
   func run() async throws {
@@ -42,14 +47,19 @@ struct IngressEnable: AsyncParsableCommand {
         try await $0.enableIngress(request, options: options.callOptions)
       }
       for finding in try [Finding](wire: response.findings) { finding.printNote() }
+      for warning in response.addressWarnings { Terminal.note("warning: \(warning)") }
       var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: false)
       if before.proxy.spec != response.proxy.spec {
         report.wayBack = before.hasProxy ? "warren stack rollback \(IngressProxy.stack)" : "warren ingress disable"
       }
       let result = ApplyResult(old: before.hasProxy ? before.proxy : nil, new: response.proxy)
       try await report.finish([result], findings: [], operation: "")
+      var holder: String?
+      if let address, !waiting.detach {
+        holder = try await AddressWait(client: client, options: options).run(for: address)
+      }
       if !waiting.detach { try await client.ingress(options.callOptions).printProblems() }
-      try format.print(response, id: response.proxy.id, text: text(response.settings))
+      try format.print(response, id: response.proxy.id, text: text(response.settings, holder: holder))
     }
   }
 
@@ -59,6 +69,8 @@ struct IngressEnable: AsyncParsableCommand {
     if let acmeServer { request.acmeServer = acmeServer }
     if let acmeCa { request.acmeCa = acmeCa.isEmpty ? "" : try Self.readCA(acmeCa) }
     if let image { request.image = image }
+    if let address { request.address = try FloatingAddress.parse(address).description }
+    if noAddress { request.address = "" }
     request.constraints = constraint
     request.clearConstraints_p = noConstraints
     return request
@@ -75,14 +87,15 @@ struct IngressEnable: AsyncParsableCommand {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  private func text(_ settings: Warren_V1_IngressSettings) -> String {
-    let lines = [
+  private func text(_ settings: Warren_V1_IngressSettings, holder: String?) -> String {
+    var lines = [
       waiting.detach ? "Deploy of the ingress has begun" : "✓ Ingress enabled",
       "  Email: \(settings.email)",
       "  ACME server: \(settings.acmeServer)",
       "  Image: \(settings.image)",
       "  Nodes: \(settings.constraints.isEmpty ? "all" : settings.constraints.joined(separator: ", "))",
     ]
+    if settings.hasAddress { lines.append("  Address: \(settings.address.ip)" + (holder.map { " on \($0)" } ?? "")) }
     return SafeText.lines(lines.joined(separator: "\n") + "\n")
   }
 }

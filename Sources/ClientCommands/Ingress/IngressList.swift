@@ -28,15 +28,24 @@ struct IngressList: AsyncParsableCommand {
     }
   }
 
+  private static func addressLine(_ ingress: Warren_V1_GetIngressResponse) -> String {
+    guard ingress.settings.hasAddress else { return "" }
+    func list(_ nodes: [String]) -> String { nodes.isEmpty ? "no node" : nodes.joined(separator: ", ") }
+    return SafeText.lines(
+      "\nFloating address \(ingress.settings.address.ip): held by \(list(ingress.addressHolders)); "
+        + "can move to \(list(ingress.addressBackups))\n")
+  }
+
   func run() async throws {
     try await options.withClient { client in
       var shown: [String] = []
       try await watching.poll {
         let ingress = try await client.ingress(options.callOptions)
         if exchange(&shown, with: ingress.problems) != ingress.problems { ingress.printProblems() }
-        return try Output.render(
+        let hosts = try Output.render(
           ingress.hosts, rows: ingress.hosts.map(Row.init), format: format.output, quiet: format.quiet,
           bold: Terminal.Stream.output.takesStyles)
+        return format.output == .table && !format.quiet ? hosts + Self.addressLine(ingress) : hosts
       }
     }
   }

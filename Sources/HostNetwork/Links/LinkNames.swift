@@ -18,6 +18,9 @@ package struct LinkNames: Sendable, Equatable {
   /// The WireGuard device of a manager that runs no containers.
   package static func relay(of node: NodeID) -> String { relayPrefix + tag(node.rawValue) }
 
+  /// The label of the floating address. getifaddrs(3) gives it as the interface's name.
+  var floatingLabel: String { bridge == "warren0" ? "warren-float" : "wfloat\(Self.tag(bridge))" }
+
   /// Matches the links of all tasks, in nftables.
   package var tasks: String { taskPrefix + "*" }
 
@@ -32,7 +35,9 @@ package struct LinkNames: Sendable, Equatable {
     return UInt32(name.suffix(8), radix: 16).map(IPv4Address.init(rawValue:))
   }
 
-  func owns(_ name: String) -> Bool { name == bridge || name == mesh || name.hasPrefix(Self.relayPrefix) || address(ofTaskLink: name) != nil }
+  func owns(_ name: String) -> Bool {
+    [bridge, mesh, floatingLabel].contains(name) || name.hasPrefix(Self.relayPrefix) || address(ofTaskLink: name) != nil
+  }
 
   /// Four digits of an FNV-1a hash.
   private static func tag(_ text: String) -> Substring {

@@ -9,6 +9,7 @@ enum Conditions {
       IngressConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, failingReceivers, lostData,
+      AddressConditions.find,
     ]
   }
 

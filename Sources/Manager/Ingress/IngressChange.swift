@@ -6,11 +6,15 @@ package import WarrenProto
 package struct IngressChange: Sendable {
   private let request: Warren_V1_EnableIngressRequest
   private let newID: ServiceID
+  private let address: FloatingAddress?
 
-  /// - Parameter newID: for the proxy, if it has to be created.
-  package init(_ request: Warren_V1_EnableIngressRequest, newID: ServiceID) {
+  /// - Parameters:
+  ///   - newID: for the proxy, if it has to be created.
+  ///   - address: the request's floating address, once the nodes have checked it.
+  package init(_ request: Warren_V1_EnableIngressRequest, newID: ServiceID, address: FloatingAddress? = nil) {
     self.request = request
     self.newID = newID
+    self.address = address
   }
 
   /// The settings as they become.
@@ -20,6 +24,7 @@ package struct IngressChange: Sendable {
     if request.hasAcmeServer { settings.acmeServer = request.acmeServer }
     if request.hasAcmeCa { settings.acmeCA = request.acmeCa }
     if request.hasImage { settings.image = request.image }
+    if request.hasAddress { settings.address = address }
     if request.clearConstraints_p || !request.constraints.isEmpty { settings.constraints = [] }
     for text in request.constraints { settings.constraints.append(try Constraint(parsing: text).description) }
     try settings.validate()

@@ -16,7 +16,7 @@ struct IngressProjection {
   }
 
   func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
-    nodes.contains(node) ? shared : []
+    nodes.contains(node) ? shared + view.addressRecords(of: node) : []
   }
 }
 

@@ -94,4 +94,7 @@ struct DoctorFacts: Sendable, Equatable {
   var yieldedPorts: [OwnPort] = []
   /// The chain that closes a second port.
   var secondPortFilters: [OwnPort: InputFilter] = [:]
+  /// Set while keepalived runs for the floating address.
+  var vrrp: VRRPInstance?
+  var vrrpFilter: VRRPFilter?
 }

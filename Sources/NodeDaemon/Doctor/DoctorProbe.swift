@@ -33,8 +33,12 @@ struct DoctorProbe: Sendable {
     async let probeFilter = isRoot ? ProbeFilter.find(device: network.links.mesh, range: report?.range ?? "") : nil
     async let filters = isRoot ? ForwardFilter.find(for: network) : nil
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
+    let vrrp = Keepalived(network: network).running
+    async let vrrpFilter = isRoot ? VRRPFilter.find(for: vrrp) : nil
     let runtimes = ["runc", "crun"].filter { Self.program($0) != nil }
-    let names = ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go", "ssh"]
+    let names = [
+      "ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go", "ssh", "rsync", "lego", "keepalived",
+    ]
     let tools = (Restic.program == nil ? [] : ["restic"]) + names.filter { Self.program($0) != nil }
     return DoctorFacts(
       isRoot: isRoot, kernel: Self.text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines), overlay: await overlay,
@@ -51,7 +55,7 @@ struct DoctorProbe: Sendable {
       clock: Self.clock(), inputFilters: await inputFilters ?? [], meshFilters: await meshFilters ?? [],
       probeFilter: await probeFilter, kernelWireGuard: await wireGuard,
       network: report, routes: HostRoutes.occupied(beside: network), yieldedPorts: yieldedPorts,
-      secondPortFilters: isRoot ? await secondPortFilters() : [:])
+      secondPortFilters: isRoot ? await secondPortFilters() : [:], vrrp: vrrp, vrrpFilter: await vrrpFilter)
   }
 
   private func secondPortFilters() async -> [OwnPort: InputFilter] {

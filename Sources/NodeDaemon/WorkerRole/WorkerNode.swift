@@ -24,6 +24,7 @@ struct WorkerNode: Service {
   private let containers: Containers
   private let routing: ClusterRouting
   private let ownPorts: OwnPortReconciler
+  private let address: AddressReconciler
   /// Held as long as this node runs.
   private let bridge: BridgeClaim?
 
@@ -95,13 +96,14 @@ struct WorkerNode: Service {
     let copies = DataCopier(volumes: volumes, containers: containers, now: { .now }, logger: logger)
     let backups = BackupReconciler(
       copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now }, logger: logger)
+    address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
       images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups, catalog: catalog,
       ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),
-      ingress: [ingress])
+      ingress: [ingress], address: address)
     node.keys = keys
     node.memberID = member
     agent = Agent(
@@ -109,7 +111,7 @@ struct WorkerNode: Service {
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(
       agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, cluster: routing,
-      prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), now: { .now })
+      prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, now: { .now })
   }
 
   /// What the worker remembers, opened before the node is made: its session looks into it, too.
@@ -133,6 +135,7 @@ struct WorkerNode: Service {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { await client.run() }
       group.addTask { try await agent.run() }
+      group.addTask { for await _ in address.changes { await agent.reportEngine() } }
       group.addTask {
         for await _ in ownPorts.changes {
           await routing.retryMeshPorts()

@@ -14,11 +14,13 @@ package struct ReconcilerList: NodeReconciler {
     secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, copies: DataCopier? = nil,
     backups: BackupReconciler? = nil,
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
-    ingress: [any NodeReconciler] = [], parallelCreations: Int = 8
+    ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
     // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
     let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, copies, backups, catalog, ownPorts]
-    self.init(waiting.compactMap(\.self) + ingress + [CreationLimit(parallelCreations), network])
+    // The floating address leaves before the network closes the proxy's ports.
+    let last: [(any NodeReconciler)?] = [CreationLimit(parallelCreations), network, address]
+    self.init(waiting.compactMap(\.self) + ingress + last.compactMap(\.self))
   }
 
   package func take(_ state: Assignment) async {

@@ -13,12 +13,13 @@ package struct WorkerOperations: NodeOperations {
   package let backups: (any BackupOperations)?
   private let cluster: ClusterRouting?
   private let prober: PortProber?
+  private let address: AddressReconciler?
   private let now: @Sendable () -> Timestamp
 
   package init(
     agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier,
     backups: BackupReconciler? = nil, cluster: ClusterRouting?,
-    prober: PortProber? = nil, now: @escaping @Sendable () -> Timestamp
+    prober: PortProber? = nil, address: AddressReconciler? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
     self.agent = agent
@@ -30,6 +31,7 @@ package struct WorkerOperations: NodeOperations {
     self.backups = backups
     self.cluster = cluster
     self.prober = prober
+    self.address = address
   }
 
   package func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
@@ -93,7 +95,9 @@ package struct WorkerOperations: NodeOperations {
 
   package func probePorts(_ probes: [PortProbe]) async -> [PortProbe] { await prober?.unreached(of: probes) ?? probes }
 
-  package func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe { AddressProbe() }
+  package func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe {
+    try await address?.probe(ip) ?? AddressProbe()
+  }
 
   package func usage() async -> [ResourceUsage] {
     let reader = UsageReader(namespace: runtime.client.namespace)

@@ -12,7 +12,8 @@ import Testing
     namespaces: ["ipc", "mnt", "net", "pid", "uts", "user"],
     hasSeccomp: true, cgroups: .init(version: 2, controllers: ["cpu", "memory", "pids", "io"]),
     containerd: .init(binary: "/usr/bin/containerd", socket: "/run/c.sock", answer: .works("1.6.20~ds1")), runtimes: ["runc"],
-    tools: ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "restic"], forwards: true, hasBridge: true,
+    tools: ["ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "restic", "rsync", "lego", "keepalived"],
+    forwards: true, hasBridge: true,
     subnetProblem: nil, sharesSubnetWithPodman: false, forwardFilters: [], hasNameServer: true,
     ports: [.init(number: 9090, use: "metrics and health", holder: nil)], disk: .init(path: "/var/lib", freeBytes: 10 << 30, freeFiles: 1 << 20),
     clock: .init(now: 1_800_000_000, isSynchronised: true), kernelWireGuard: .works())
@@ -82,8 +83,8 @@ import Testing
       facts.routes = ["10.75.0.0/24"].compactMap { try? IPv4Subnet($0) }
     },
     Case("cluster range", .warning, "--cluster-range") { $0.routes = ["10.0.0.0/8", "198.18.0.0/24"].compactMap { try? IPv4Subnet($0) } },
-    Case("programs", .failure, "apt-get install iproute2 nftables") { $0.tools = ["restic"] },
-    Case("programs", .warning, "apt-get install conntrack") { $0.tools = ["ip", "nft", "nsenter", "setsid", "restic"] },
+    Case("programs", .failure, "apt-get install iproute2 nftables") { $0.tools.subtract(["ip", "nft"]) },
+    Case("programs", .warning, "apt-get install conntrack") { $0.tools.subtract(["iptables", "conntrack"]) },
     Case("forwarding", .failure, "ip_forward=1") { $0.forwards = false },
     Case("forwarding", .ok, "") {
       $0.forwards = false
@@ -108,6 +109,9 @@ import Testing
     },
     Case("firewall", .warning, "as root") { $0.forwardFilters = nil },
     Case("name servers", .warning, "--dns") { $0.hasNameServer = false },
+    Case("standbys", .warning, "apt-get install rsync") { $0.tools.remove("rsync") },
+    Case("certificates", .warning, "apt-get install lego") { $0.tools.remove("lego") },
+    Case("floating address", .warning, "apt-get install keepalived") { $0.tools.remove("keepalived") },
     Case("port 9090", .warning, "--metrics-addr") { $0.ports[0].holder = "prometheus (pid 7)" },
     Case("port 9090", .ok, "") { $0.ports[0].holder = "warren (pid 7)" },
     Case("disk", .failure, "image prune") { $0.disk?.freeBytes = 100 << 20 },

@@ -1,0 +1,36 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+/// Waits until exactly one node holds the floating address.
+struct AddressWait {
+  private static let mostPolls = 30
+  /// Behind a firewall that drops VRRP, a second holder follows the first within this many seconds.
+  private static let steadyPolls = 5
+
+  let client: WarrenClient
+  let options: GlobalOptions
+  var clock: any Clock<Duration> = .continuous
+
+  /// - Returns: the holder.
+  func run(for ip: String) async throws -> String {
+    var holders: [String] = []
+    var steady = 0
+    for _ in 0..<Self.mostPolls {
+      let current = try await client.ingress(options.callOptions).addressHolders
+      steady = current == holders ? steady + 1 : 0
+      holders = current
+      if steady >= Self.steadyPolls, !holders.isEmpty { break }
+      try await clock.sleep(for: .seconds(1))
+    }
+    if holders.count == 1 { return holders[0] }
+    if holders.isEmpty {
+      throw WarrenError(
+        .deadlineExceeded, "the floating address \(ip) is set, but no node holds it; see: warren status")
+    }
+    throw WarrenError(
+      .failedPrecondition,
+      "the floating address \(ip) is set, but several nodes hold it: \(holders.joined(separator: ", ")); "
+        + "allow VRRP (IP protocol 112) between them; 'warren doctor' on each names a firewall that drops it")
+  }
+}

@@ -1,0 +1,52 @@
+package import ClusterModel
+
+/// An IPv4 address of this machine on a link that uses ARP.
+package struct LANInterface: Equatable, Sendable {
+  package var name: String
+  package var address: IPv4Address
+  package var subnet: IPv4Subnet
+
+  package init(name: String, address: IPv4Address, prefixLength: Int) {
+    self.name = name
+    self.address = address
+    subnet = IPv4Subnet(address: address, prefixLength: prefixLength)
+  }
+
+  static func all(beside links: LinkNames) -> [Self] {
+    HostAddress.interfaces().compactMap { entry in
+      // An alias such as eth0:1 is not a link.
+      let name = String(entry.name.prefix { $0 != ":" })
+      guard let ipv4 = entry.ipv4, !links.owns(name) else { return nil }
+      // ARPHRD_ETHER, which Wi-Fi, bridges, bonds and VLANs have too.
+      guard KernelFile.text("/sys/class/net/\(name)/type").trimmed == "1" else { return nil }
+      return Self(name: name, address: ipv4.address, prefixLength: ipv4.prefixLength)
+    }
+  }
+
+  /// Makes the kernel send ARP requests. A host answers those even if its firewall drops everything else.
+  /// - Returns: the MAC address that answers.
+  func resolve(_ ip: IPv4Address, clock: any Clock<Duration>) async throws -> String? {
+    try await Tool.check("ip", ["neigh", "flush", "to", "\(ip)", "dev", name])
+    // Only a permanent entry survives the flush, and it must not be replaced.
+    if let permanent = neighbour(ip) { return permanent }
+    try await Tool.check("ip", ["neigh", "replace", "\(ip)", "dev", name, "use", "nud", "none"])
+    // The kernel asks three times, a second apart.
+    for _ in 0..<25 {
+      try await clock.sleep(for: .milliseconds(100))
+      if let answer = neighbour(ip) { return answer }
+    }
+    return nil
+  }
+
+  private func neighbour(_ ip: IPv4Address) -> String? {
+    let rows = KernelFile.text("/proc/net/arp").split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
+    return rows.first { $0.count == 6 && $0[0] == ip.description && $0[2] != "0x0" && $0[5] == name }?[3]
+  }
+}
+
+extension [LANInterface] {
+  /// The one with the most specific subnet that contains the address.
+  package func reaching(_ ip: IPv4Address) -> LANInterface? {
+    filter { $0.subnet.contains(ip) }.min { $0.subnet.count < $1.subnet.count }
+  }
+}

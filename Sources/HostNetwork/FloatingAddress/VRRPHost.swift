@@ -1,0 +1,20 @@
+package import ClusterModel
+
+/// The machine's interfaces and its VRRP process. Calls that change the process must not overlap.
+package protocol VRRPHost: Sendable {
+  var isInstalled: Bool { get }
+  /// Without the floating address.
+  var interfaces: [LANInterface] { get }
+  /// The floating address, while this machine has it.
+  var heldAddress: IPv4Address? { get }
+  /// The settings of the process, while it runs. An earlier daemon may have started it.
+  var running: VRRPInstance? { get }
+
+  func start(_ instance: VRRPInstance) async throws
+  /// Changes the peers, and keeps the address where it is.
+  func reload(_ instance: VRRPInstance) throws
+  /// Hands the address over, and removes what a killed process has left.
+  func stop() async throws
+  /// The MAC address that answers ARP for the address.
+  func resolve(_ ip: IPv4Address, on lan: LANInterface) async throws -> String?
+}

@@ -1,0 +1,75 @@
+package import ClusterModel
+
+/// One node's VRRP settings for the floating address.
+///
+/// Advertisements are unicast, so routers and other clusters on the LAN never see them, whatever their router ids are.
+package struct VRRPInstance: Codable, Equatable, Sendable {
+  package let ip: IPv4Address
+  package let interface: String
+  package let source: IPv4Address
+  package let peers: [IPv4Address]
+
+  package init(_ plan: AddressPlan, on lan: LANInterface) {
+    ip = plan.ip
+    interface = lan.name
+    source = lan.address
+    peers = plan.peers.filter { $0 != lan.address }
+  }
+
+  /// Avoids the low ids that examples use: another keepalived on this machine does see the advertisements.
+  var routerID: UInt32 { 128 + ip.rawValue % 127 }
+
+  /// Backups with equal priorities would all take the address at the same moment.
+  var priority: Int { max(1, 250 - min(20, max(1, 200 / (peers.count + 1))) * peers.count { $0 < source }) }
+
+  /// Needs neither the daemon nor its binary. It has no character that keepalived's parser would expand.
+  private static let check =
+    "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
+    + " && grep -q ^HTTP/1...200 <&3"
+
+  /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
+  func configuration(label: String) -> String {
+    // Without a peer keepalived would use multicast. What it sends to the address that it holds stays on this machine.
+    let targets = peers.isEmpty ? [ip] : peers
+    return """
+      global_defs {
+        vrrp_version 3
+        enable_script_security
+        script_user nobody
+        max_auto_priority -1
+        vrrp_priority -10
+        dynamic_interfaces
+        vrrp_higher_prio_send_advert true
+        vrrp_garp_master_refresh 10
+      }
+      vrrp_script proxy {
+        script "/bin/bash -c '\(Self.check)'"
+        interval 1
+        timeout 3
+        fall 2
+        rise 1
+        init_fail
+      }
+      vrrp_instance warren {
+        state BACKUP
+        nopreempt
+        interface \(interface)
+        virtual_router_id \(routerID)
+        priority \(priority)
+        advert_int 1
+        unicast_src_ip \(source)
+        check_unicast_src
+        unicast_peer {
+      \(targets.map { "    \($0) min_ttl 255" }.joined(separator: "\n"))
+        }
+        virtual_ipaddress {
+          \(ip)/32 label \(label)
+        }
+        track_script {
+          proxy
+        }
+      }
+
+      """
+  }
+}

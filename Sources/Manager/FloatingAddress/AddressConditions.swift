@@ -1,0 +1,58 @@
+import ClusterModel
+import ClusterStore
+
+/// A floating address with no holder or with several, and nodes that cannot take it.
+enum AddressConditions {
+  /// A holder that lost power is listed beside its successor until its node counts as down.
+  static let settlingTime = Duration.seconds(30)
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    guard let address = view.cluster?.ingress?.address else { return [] }
+    let unable = "cannot hold the floating address \(address.ip)"
+    let missing = view.addressNodes(.keepalivedMissing).map {
+      $0.warning(
+        "keepalived-down", "\(unable): keepalived is not installed", next: "on \($0.id): apt-get install keepalived")
+    }
+    let failed = view.addressNodes(.failed).map {
+      $0.warning("keepalived-down", unable, detail: $0.description.floatingAddress?.detail ?? "")
+    }
+    return [conflict(address, inputs), unheld(address, inputs)].compactMap(\.self) + missing + failed
+  }
+
+  private static func conflict(_ address: FloatingAddress, _ inputs: ConditionInputs) -> Condition? {
+    let holders = inputs.view.addressNodes(.holding)
+    guard holders.count > 1, let since = holders.map(\.meta.updatedAt).max() else { return nil }
+    var condition = Condition(
+      "address-conflict", .critical, .cluster, since: since,
+      summary: "several nodes hold the floating address \(address.ip): \(holders.map(\.id).abridgedList)",
+      nextStep: "allow VRRP (IP protocol 112) between them; 'warren doctor' on each names a firewall that drops it")
+    condition.nodes = holders.map(\.id)
+    return settled(condition, inputs)
+  }
+
+  private static func unheld(_ address: FloatingAddress, _ inputs: ConditionInputs) -> Condition? {
+    let view = inputs.view
+    guard view.addressNodes(.holding).isEmpty else { return nil }
+    let backups = view.addressNodes(.backup)
+    var condition = Condition(
+      "address-unheld", .critical, .cluster, since: inputs.now,
+      summary: "no node holds the floating address \(address.ip)",
+      nextStep: "a node on \(address.subnet) needs keepalived and a ready proxy; "
+        + "see: warren service ps \(IngressProxy.service)")
+    condition.services = [IngressProxy.service]
+    if backups.isEmpty { return condition }
+    // keepalived outlives the daemon, so the backups may be hearing a node that counts as down.
+    let silent = view.nodes.filter { $0.state == .down }.compactMap(view.addressState)
+    if silent.contains(.holding) || silent.contains(.backup) { return nil }
+    // The former holder's report may be the latest change.
+    let members = view.nodes.filter { $0.roles.contains(.worker) }
+    condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
+    condition.nextStep = "see keepalived's lines in the system log of \(backups.map(\.id).abridgedList)"
+    return settled(condition, inputs)
+  }
+
+  private static func settled(_ condition: Condition, _ inputs: ConditionInputs) -> Condition? {
+    inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
+  }
+}

@@ -1,0 +1,41 @@
+import ClusterModel
+import ClusterStore
+import Manager
+import WarrenProto
+
+extension ManagerAPI {
+  /// - Returns: nil when the request sets no address.
+  func chooseAddress(for request: Warren_V1_EnableIngressRequest) async throws -> AddressChoice? {
+    if request.address.isEmpty { return nil }
+    let ip = try FloatingAddress.parse(request.address)
+    let view = try await currentView()
+    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    let settings = try IngressChange(request, newID: newServiceID()).settings(in: view)
+    let candidates = AddressChoice.candidates(for: settings, in: view)
+    let probes = await probeAddress(ip, on: candidates.compactMap(view.node), within: .seconds(8))
+    return try AddressChoice(ip, candidates: candidates, probes: probes, in: store.view)
+  }
+
+  /// A holder that lost power cannot withdraw its report, so several reports are checked with their nodes.
+  func addressHolders(in view: StoreView) async -> [NodeID] {
+    let reported = view.addressNodes(.holding)
+    guard reported.count > 1, let ip = view.cluster?.ingress?.address?.ip else { return reported.map(\.id) }
+    return await probeAddress(ip, on: reported, within: .seconds(2)).filter(\.value.isHeld).keys.sorted()
+  }
+
+  private func probeAddress(
+    _ ip: IPv4Address, on nodes: [ClusterNode], within limit: Duration
+  ) async -> [NodeID: AddressProbe] {
+    await withTaskGroup(of: [NodeID: AddressProbe].self) { group in
+      for node in nodes where node.description.featureLevel >= .availability {
+        group.addTask {
+          let probe = try? await withDeadline(limit) { try await operations(on: node.id, for: "").probeAddress(ip) }
+          return probe.map { [node.id: $0] } ?? [:]
+        }
+      }
+      var probes: [NodeID: AddressProbe] = [:]
+      for await answer in group { probes.merge(answer) { first, _ in first } }
+      return probes
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package import ClusterModel
+package import HostNetwork
+package import Logging
+
+/// Runs keepalived while the node has a plan for the floating address and a proxy that serves.
+package actor AddressReconciler: NodeReconciler {
+  private static let interval = Duration.seconds(1)
+
+  private enum Goal {
+    case run(VRRPInstance)
+    case stop(AddressStatus.State, detail: String = "")
+  }
+
+  private let host: any VRRPHost
+  private let clock: any Clock<Duration>
+  private let logger: Logger
+  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let reports = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private var plan: AddressPlan?
+  /// False while a missing plan may only mean a lost journal.
+  private var isPlanKnown = false
+  /// The proxy's containers that serve; two during an update. Nil until the running containers are known.
+  private var proxies: Set<String>?
+  /// Nil for an adopted process: the earlier daemon may have died between writing the file and the reload.
+  private var loaded: VRRPInstance?
+  private var failure: String?
+  private var reported: AddressStatus?
+  private var lastPass: Task<Void, Never>?
+
+  /// Yields when `describe` has something new.
+  package nonisolated var changes: AsyncStream<Void> { reports.stream }
+
+  package init(host: any VRRPHost, clock: any Clock<Duration> = .continuous, logger: Logger) {
+    self.host = host
+    self.clock = clock
+    self.logger = logger
+  }
+
+  package func take(_ state: Assignment) async {
+    let old = plan
+    if state.isComplete || plan.map({ state.ingress.removed.contains(IngressRecord.address($0).id) }) == true {
+      plan = nil
+    }
+    for case .address(let new) in state.ingress.updated { plan = new }
+    guard state.isComplete || plan != old else { return }
+    isPlanKnown = true
+    wakeUps.continuation.yield()
+  }
+
+  package func run() async {
+    for await _ in wakeUps.stream {
+      repeat {
+        await reconcile()
+        // Also spaces out reloads, which a keepalived that is still starting would miss.
+        do { try await clock.sleep(for: Self.interval) } catch { return }
+      } while plan != nil || failure != nil
+    }
+  }
+
+  package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
+    proxies = Set(running.filter { $0.isServing && Self.isProxy($0.container) }.map(\.container.id))
+    wakeUps.continuation.yield()
+    return []
+  }
+
+  package func transition(_ container: TaskContainer, to stage: ContainerStage) async {
+    guard Self.isProxy(container) else { return }
+    switch stage {
+    case .starting: break
+    case .serving: proxies = (proxies ?? []).union([container.id])
+    case .notServing, .stopping, .removing:
+      proxies = (proxies ?? []).subtracting([container.id])
+      // The address leaves before the ports close.
+      if proxies == [] { await reconcile() }
+    }
+  }
+
+  package func describe(_ node: NodeDescription) async -> NodeDescription {
+    var node = node
+    node.floatingAddress = status
+    return node
+  }
+
+  package func leave() async {
+    plan = nil
+    proxies = []
+    await reconcile()
+  }
+
+  /// See `NodeOperations.probeAddress`.
+  func probe(_ ip: IPv4Address) async throws -> AddressProbe {
+    let interfaces = host.interfaces
+    var probe = AddressProbe()
+    probe.hasKeepalived = host.isInstalled
+    probe.isHeld = host.heldAddress == ip
+    probe.isLocal = interfaces.contains { $0.address == ip }
+    guard let lan = interfaces.reaching(ip) else { return probe }
+    probe.subnet = lan.subnet
+    if probe.isHeld || probe.isLocal || ip == lan.subnet.network || ip == lan.subnet[lan.subnet.count - 1] {
+      return probe
+    }
+    probe.answeredBy = try await host.resolve(ip, on: lan) ?? ""
+    return probe
+  }
+
+  /// Passes run one after the other, and cancellation does not cut one short.
+  func reconcile() async {
+    let pass = Task { [previous = lastPass] in
+      await previous?.value
+      do {
+        try await converge()
+        failure = nil
+      } catch {
+        failure = (error as? WarrenError)?.message ?? "\(error)"
+      }
+      report()
+    }
+    lastPass = pass
+    await pass.value
+  }
+
+  private func converge() async throws {
+    guard let proxies, isPlanKnown || proxies.isEmpty else { return }
+    guard let plan, case .run(let wanted) = goal(of: plan) else { return try await host.stop() }
+    let running = host.running
+    if running?.ip == wanted.ip, running?.interface == wanted.interface, running?.source == wanted.source {
+      if loaded != wanted { try host.reload(wanted) }
+    } else {
+      try await host.stop()
+      try await host.start(wanted)
+    }
+    loaded = wanted
+  }
+
+  private func goal(of plan: AddressPlan) -> Goal {
+    let interfaces = host.interfaces
+    // keepalived would remove it from the interface.
+    if let own = interfaces.first(where: { $0.address == plan.ip }) {
+      return .stop(.failed, detail: "another program has put \(plan.ip) on \(own.name)")
+    }
+    guard let lan = interfaces.reaching(plan.ip) else { return .stop(.otherNetwork) }
+    guard host.isInstalled || host.running?.ip == plan.ip else { return .stop(.keepalivedMissing) }
+    return proxies == [] ? .stop(.proxyNotReady) : .run(VRRPInstance(plan, on: lan))
+  }
+
+  private var status: AddressStatus? {
+    guard let plan else { return nil }
+    if host.heldAddress == plan.ip { return AddressStatus(ip: plan.ip, state: .holding) }
+    if case .stop(let state, let detail) = goal(of: plan) {
+      return AddressStatus(ip: plan.ip, state: state, detail: detail)
+    }
+    if let failure { return AddressStatus(ip: plan.ip, state: .failed, detail: failure) }
+    return AddressStatus(ip: plan.ip, state: host.running?.ip == plan.ip ? .backup : .proxyNotReady)
+  }
+
+  private func report() {
+    let status = status
+    guard exchange(&reported, with: status) != status else { return }
+    reports.continuation.yield()
+    guard let status else { return }
+    var fields: Logger.Metadata = ["address": "\(status.ip)", "state": "\(status.state)"]
+    if !status.detail.isEmpty { fields["reason"] = "\(status.detail)" }
+    logger.log(level: status.state == .failed ? .error : .info, "address.changed", metadata: fields)
+  }
+
+  private static func isProxy(_ container: TaskContainer) -> Bool {
+    container.task.run == nil && container.task.spec.isIngressProxy
+  }
+}
