@@ -187,6 +187,7 @@ package actor NodeFirewall {
     try await write(ports: true)
     try forwarding.turnOn()
     try await ForwardPolicy(configuration.links).allow()
+    try await PeerPort(configuration.links).allow()
   }
 
   /// Puts back what a firewall that was started or reloaded has taken, and lets containers' packets through it. Writes
@@ -199,6 +200,7 @@ package actor NodeFirewall {
       return try await rewrite()
     }
     try await ForwardPolicy(configuration.links).allow()
+    try await PeerPort(configuration.links).allow()
   }
 
   /// Calls `reopen` whenever another program changes nftables, until it is cancelled.
@@ -241,6 +243,7 @@ package actor NodeFirewall {
     _ = await lastWrite?.result
     try await Tool.check("nft", ["-f", "-"], input: portRules.removal + cluster.removal)
     try await ForwardPolicy(configuration.links).forbid()
+    try await PeerPort(configuration.links).forbid()
   }
 
   /// One nft process at a time, each with all that has changed until then; callers wait for the change they asked for.

@@ -22,11 +22,19 @@ package struct ProbeFilter: Sendable, Hashable {
       guard let text = value as? String else { return false }
       return admitted.contains(text) || text.hasSuffix("*") && device.hasPrefix(String(text.dropLast()))
     }
+    // Such as the rule of `PeerPort`, which names the device too.
+    func isForTCP(_ rule: [Ruleset.Object]) -> Bool {
+      rule.contains { statement in
+        let left = (statement["match"] as? Ruleset.Object)?["left"] as? Ruleset.Object
+        let name = (left?["payload"] as? Ruleset.Object)?["protocol"] ?? (statement["xt"] as? Ruleset.Object)?["name"]
+        return name as? String == "tcp"
+      }
+    }
     let chain = Ruleset(json).chains(hook: "input").first { chain in
       // Warren's own chain drops only what internal tasks send.
       if chain.table.hasSuffix(".cluster") { return false }
       let accepting = (chain.reachedRules + chain.calledRules).filter { $0.contains { $0.keys.contains("accept") } }
-      return (chain.hasDropPolicy || chain.endsInDrop) && !admits(accepting)
+      return (chain.hasDropPolicy || chain.endsInDrop) && !admits(accepting.filter { !isForTCP($0) })
     }
     return chain.map { ProbeFilter(table: "\($0.family) \($0.table)", chain: $0.name) }
   }

@@ -42,6 +42,8 @@ struct ClusterLayout {
     // The rest of the range may be in use behind the default gateway.
     let inCluster = "& 255.255.255.0 @blocks"
     let outside = "& 255.255.255.0 != @blocks"
+    // Only a connection's first translation counts, so this keeps a published port of that number from taking it.
+    let peerPort = "iifname \(mesh) ip daddr \(node) tcp dport \(PeerPort.number) dnat to \(node)"
     return """
       table ip \(name) {
         map services { type ipv4_addr : verdict; }
@@ -64,6 +66,10 @@ struct ClusterLayout {
           iifname \(tasks) ip daddr 127.0.0.0/8 drop
           iifname \(mesh) ip daddr != \(range) drop
           iifname != \(tasks) iifname != { \(mesh), "lo" } ip saddr \(inCluster) drop
+        }
+        chain peers {
+          type nat hook prerouting priority -101; policy accept;
+          \(peerPort)
         }
         chain prerouting {
           type nat hook prerouting priority -100; policy accept;

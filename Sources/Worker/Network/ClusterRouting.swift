@@ -30,6 +30,8 @@ package actor ClusterRouting {
   private var draining: [String: IPv4Address] = [:]
   /// The UDP ports that local tasks publish.
   private var publishedUDPPorts: Set<UInt16> = []
+  /// The nodes of each standby plan. Tunnels to them stay open.
+  private var standbyNodes: [String: [NodeID]] = [:]
   /// Nothing is written before the node's containers are known.
   private var isRestored = false
   private var lastPass: Task<Void, any Error>?
@@ -73,6 +75,11 @@ package actor ClusterRouting {
 
   func take(_ state: Assignment) {
     publishedUDPPorts.formUnion(state.tasks.updated.flatMap(\.udpHostPorts))
+    let before = standbyNodes
+    if state.isComplete { standbyNodes = [:] }
+    for id in state.standbys.removed { standbyNodes[id] = nil }
+    for plan in state.standbys.updated { standbyNodes[plan.id] = [plan.primary, plan.standbyNode].compactMap(\.self) }
+    if standbyNodes != before { work.continuation.yield() }
     if !router.apply(state.network, isComplete: state.isComplete).isEmpty { work.continuation.yield() }
   }
 
@@ -196,7 +203,10 @@ package actor ClusterRouting {
     try? NetworkReport().write(for: network.configuration)
   }
 
-  private var plan: MeshPlan? { MeshPlan(node: node, range: router.range, peers: router.peers, wanted: router.wantedPeers) }
+  private var plan: MeshPlan? {
+    let wanted = router.wantedPeers.union(standbyNodes.values.joined()).subtracting([node])
+    return MeshPlan(node: node, range: router.range, peers: router.peers, wanted: wanted)
+  }
 
   private var ownTasks: PeerTasks {
     PeerTasks(Dictionary(attached.values.map { ($0.address, $0.task) }) { $1 }, draining: Set(draining.values))

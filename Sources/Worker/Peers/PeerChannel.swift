@@ -1,0 +1,155 @@
+package import ClusterModel
+import Glibc
+import HostNetwork
+package import Logging
+import NIOConcurrencyHelpers
+import Sockets
+
+/// Connects the two nodes of a standby group inside the WireGuard mesh, from the journal alone.
+///
+/// It listens only while the node has a plan, and only to the addresses of other nodes.
+package final class PeerChannel: NodeReconciler {
+  typealias Handler = @Sendable (_ group: String, _ from: NodeID, PeerConnection) async throws -> Void
+
+  private struct State {
+    var keys: [String: [UInt8]] = [:]
+    /// By the id of their network record.
+    var peers: [String: MeshPeer] = [:]
+    var handlers: [PeerHandshake.Purpose: Handler] = [:]
+    var handshakes: [NodeID: Int] = [:]
+  }
+
+  private static let timeoutSeconds = 5
+  /// From one node at a time.
+  private static let mostHandshakes = 128
+  private static let mostRequestBytes = 64 << 10
+
+  let node: NodeID
+  private let port: UInt16
+  private let clock: any Clock<Duration>
+  private let logger: Logger
+  private let state = NIOLockedValueBox(State())
+  private let listenAddresses = AsyncStream.makeStream(of: IPv4Address?.self, bufferingPolicy: .bufferingNewest(1))
+
+  /// - Parameter port: nil for `PeerPort.number`.
+  package init(node: NodeID, port: UInt16? = nil, clock: any Clock<Duration> = .continuous, logger: Logger) {
+    self.node = node
+    self.port = port ?? PeerPort.number
+    self.clock = clock
+    self.logger = logger
+  }
+
+  package func take(_ assignment: Assignment) async {
+    let hasPlans = state.withLockedValue { state in
+      if assignment.isComplete {
+        state.keys = [:]
+        state.peers = [:]
+      }
+      for id in assignment.standbys.removed { state.keys[id] = nil }
+      for plan in assignment.standbys.updated { state.keys[plan.id] = plan.key }
+      for id in assignment.network.removed { state.peers[id] = nil }
+      for record in assignment.network.updated {
+        if case .peer(let peer) = record { state.peers[record.id] = peer }
+      }
+      return !state.keys.isEmpty
+    }
+    listenAddresses.continuation.yield(hasPlans ? address(of: node) : nil)
+  }
+
+  package func run() async {
+    var current: IPv4Address?
+    var listening: Task<Void, Never>?
+    for await address in listenAddresses.stream where address != current {
+      listening?.cancel()
+      await listening?.value
+      current = address
+      listening = address.map { address in Task { await listen(at: address) } }
+    }
+    listening?.cancel()
+    await listening?.value
+  }
+
+  package func leave() async { await take(.complete([])) }
+
+  /// Sends a small message on a connection of its own, and returns the answer.
+  package func request(_ bytes: [UInt8], to peer: NodeID, in plan: StandbyPlan) async throws -> [UInt8] {
+    let connection = try await connect(to: peer, in: plan, for: .request)
+    try await connection.send(bytes)
+    return try await connection.receive(atMost: Self.mostRequestBytes)
+  }
+
+  /// Answers every node that has the key of one of this node's plans, whatever its role.
+  package func answerRequests(_ answer: @escaping @Sendable (_ group: String, _ bytes: [UInt8]) async -> [UInt8]) {
+    serve(.request) { group, _, connection in
+      let request = try await connection.receive(atMost: Self.mostRequestBytes)
+      try await connection.send(await answer(group, request))
+    }
+  }
+
+  func serve(_ purpose: PeerHandshake.Purpose, with handler: @escaping Handler) {
+    state.withLockedValue { $0.handlers[purpose] = handler }
+  }
+
+  /// - Throws: `unavailable`.
+  func connect(
+    to peer: NodeID, in plan: StandbyPlan, for purpose: PeerHandshake.Purpose
+  ) async throws -> PeerConnection {
+    guard let local = address(of: node), let remote = address(of: peer) else {
+      throw WarrenError(.unavailable, "one of the two nodes is not in the cluster network; run 'warren doctor' on both")
+    }
+    let connection = connection(try Socket(AF_INET, .stream), with: remote)
+    try await connection.connect(from: local, to: RawAddress(remote, port: port))
+    try await PeerHandshake(purpose: purpose, group: plan.id).offer(on: connection, key: plan.key)
+    return connection
+  }
+
+  private func connection(_ socket: Socket, with remote: IPv4Address) -> PeerConnection {
+    socket.setTimeout(seconds: Self.timeoutSeconds)
+    return PeerConnection(socket, peer: "\(remote):\(port)")
+  }
+
+  private func address(of node: NodeID) -> IPv4Address? {
+    state.withLockedValue { $0.peers.values.first { $0.id == node }?.address }
+  }
+
+  private func listen(at address: IPv4Address) async {
+    var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
+    await withDiscardingTaskGroup { group in
+      repeat {
+        do {
+          for await arrival in try PeerListener.arrivals(at: RawAddress(address, port: port)) {
+            backoff.reset()
+            group.addTask { await self.serve(arrival) }
+          }
+        } catch {
+          logger.warning("peer.listen-failed", metadata: ["address": "\(address):\(port)", "error": "\(error)"])
+        }
+      } while (try? await clock.sleep(for: backoff.next())) != nil
+    }
+  }
+
+  private func serve(_ arrival: PeerListener.Arrival) async {
+    let source = state.withLockedValue { $0.peers.values.first { $0.address == arrival.source }?.id }
+    guard let source, source != node else { return }
+    let connection = connection(arrival.socket, with: arrival.source)
+    do {
+      guard let handshake = try await authenticate(connection, from: source) else { return }
+      let handler = state.withLockedValue { $0.handlers[handshake.purpose] }
+      try await handler?(handshake.group, source, connection)
+    } catch {
+      logger.debug("peer.connection-ended", metadata: ["peer": "\(source)", "error": "\(error)"])
+    }
+  }
+
+  private func authenticate(_ connection: PeerConnection, from source: NodeID) async throws -> PeerHandshake? {
+    let count = state.withLockedValue { state in
+      state.handshakes[source, default: 0] += 1
+      return state.handshakes[source, default: 0]
+    }
+    defer { state.withLockedValue { $0.handshakes[source]? -= 1 } }
+    guard count <= Self.mostHandshakes else { return nil }
+    return try await withDeadline(.seconds(Self.timeoutSeconds), clock: clock) { [state] in
+      try await PeerHandshake.accept(on: connection) { group in state.withLockedValue { $0.keys[group] } }
+    }
+  }
+}

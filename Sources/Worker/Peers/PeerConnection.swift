@@ -1,0 +1,64 @@
+import ClusterModel
+import Foundation
+import NIOConcurrencyHelpers
+import Sockets
+
+/// A TCP connection to another node, which carries frames: a 32-bit length, then that many bytes.
+///
+/// It reads nothing ahead, so its socket can be handed to rsync. A cancelled call closes the connection.
+final class PeerConnection: Sendable {
+  static let mostFrameBytes = 32 << 20
+
+  let socket: Socket
+  /// For messages.
+  private let peer: String
+  private let writing = NIOLock()
+
+  init(_ socket: Socket, peer: String) {
+    self.socket = socket
+    self.peer = peer
+    socket.set(TCP_NODELAY, level: Int32(IPPROTO_TCP), to: Int32(1))
+  }
+
+  func connect(from local: IPv4Address, to remote: RawAddress) async throws {
+    try await blocking { [socket] in
+      try socket.bind(to: RawAddress(local))
+      try socket.connect(to: remote)
+    }
+  }
+
+  func send(_ bytes: [UInt8]) async throws {
+    try await blocking { [socket, writing] in
+      try writing.withLock { try socket.send(UInt32(clamping: bytes.count).bigEndian.nativeBytes + bytes) }
+    }
+  }
+
+  func receive(atMost limit: Int = mostFrameBytes) async throws -> [UInt8] {
+    try await blocking { [socket] in
+      let count = Int(UInt32(bigEndian: UInt32(nativeBytes: try socket.receive(exactly: 4)[...])))
+      guard count <= limit else { throw SystemError(EMSGSIZE) }
+      return try socket.receive(exactly: count)
+    }
+  }
+
+  /// Each call has a thread of its own, so a lease never waits behind a copy.
+  private func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+    let (results, sink) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
+    Thread.detachNewThread { sink.yield(Result(catching: work)) }
+    for await result in results {
+      do { return try result.get() } catch let error as SystemError {
+        let isTimeout = error.code == EAGAIN || error.code == EINPROGRESS
+        throw Self.unreachable(peer, isTimeout ? "timed out" : error.description.lowercased())
+      }
+    }
+    socket.shutDown()
+    throw CancellationError()
+  }
+
+  static func unreachable(_ peer: String, _ reason: String) -> WarrenError {
+    WarrenError(
+      .unavailable,
+      "the other node does not answer at \(peer) in the cluster network (\(reason)); "
+        + "check 'warren node list' and its firewall")
+  }
+}
