@@ -72,7 +72,7 @@ enum Program {
   }
 
   /// Reads all of it: tar may print a line for each file.
-  private static func firstLines(of stream: SubprocessOutputSequence) async throws -> String {
+  static func firstLines(of stream: SubprocessOutputSequence) async throws -> String {
     var bytes: [UInt8] = []
     for try await buffer in stream where bytes.count < 1024 { buffer.withUnsafeBytes { bytes += $0.prefix(1024) } }
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n").prefix(3).joined(separator: "; ")

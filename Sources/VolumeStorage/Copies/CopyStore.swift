@@ -13,6 +13,7 @@ package final class CopyStore: Sendable {
 
   private static let pollInterval = Duration.milliseconds(100)
   private static let mostLivePasses = 5
+  private static let secondSuffix = "-second"
 
   private let directories: VolumeDirectories
   private let trust: StampTrust
@@ -20,6 +21,7 @@ package final class CopyStore: Sendable {
   private let calls = TimedCalls(timeout: VolumeMounter.mountTimeout)
   private let lookups = TimedCalls(timeout: .seconds(3))
   private let claimed = Mutex<Set<String>>([])
+  private let pinned = Mutex<Set<String>>([])
 
   /// - Parameter settleTime: longer than a tick of any file system's clock.
   package init(
@@ -65,6 +67,30 @@ package final class CopyStore: Sendable {
     return try await body(claims.mapValues { "\($0.path)/\(MirrorPass.topName.text)" })
   }
 
+  /// For each id, the id of a copy that is not in use: its own, or after the wait that of a second copy.
+  package func idleCopyIDs(for ids: Set<String>, waitingAtMost limit: Duration) async throws -> [String: String] {
+    var waited = Duration.zero
+    while waited < limit, ids.contains(where: { isInUse($0) && !names.contains("\($0)\(Self.secondSuffix).copy") }) {
+      try await clock.sleep(for: Self.pollInterval)
+      waited += Self.pollInterval
+    }
+    return Dictionary(uniqueKeysWithValues: ids.map { ($0, isInUse($0) ? $0 + Self.secondSuffix : $0) })
+  }
+
+  /// Keeps these copies until the disk's reserve is used up. A standby would make them again within a minute.
+  package func pin(_ ids: Set<String>) { pinned.withLock { $0 = ids } }
+
+  /// Copies trees that have no writers. Durable when it returns.
+  /// - Parameter originals: by the directory that holds each copy.
+  func mirror(_ originals: [String: OriginalData]) async throws {
+    var claims: [CopyClaim] = []
+    for path in originals.keys.sorted() { claims.append(try await claim(path)) }
+    try await ThreadCancellation.run { [claims, trust] cancellation in
+      let members = claims.compactMap { claim in originals[claim.path].map { KeptCopy(of: $0, claim: claim) } }
+      try GroupCopy(members, cancellation).updated(trust: trust, cancellation).saveIndexes()
+    }
+  }
+
   /// Writes a tar archive from a copy of its own, so that a slow client and a backup never wait for each other.
   /// - Returns: why no copy could be made. Nothing was written then.
   package func export(_ original: OriginalData, freeze: Freeze, to write: ArchiveWriter) async throws -> WarrenError? {
@@ -98,17 +124,27 @@ package final class CopyStore: Sendable {
   }
 
   /// Whether copies take room that will come back, on a disk that can wait for it.
-  package var willFreeRoom: Bool { !names.isEmpty && ((try? CopyRoom(in: directories.root))?.bytes ?? 0) > 0 }
+  package var willFreeRoom: Bool { !names.allSatisfy(isPinned) && hasRoom }
 
   /// Removes the dumps and copies that are not in use.
   /// - Parameter isKept: asked just before each copy would be removed.
   package func removeIdle(keeping isKept: (_ id: String) -> Bool) async throws {
     for name in names {
+      if isPinned(name), hasRoom { continue }
       if name.hasSuffix(".copy"), isKept(String(name.dropLast(".copy".count))) { continue }
       guard let claim = claimIfIdle("\(directories.root)/\(name)") else { continue }
       defer { withExtendedLifetime(claim) {} }
       try await directories.discard(claim.path)
     }
+  }
+
+  private var hasRoom: Bool { ((try? CopyRoom(in: directories.root))?.bytes ?? 0) > 0 }
+
+  private func isInUse(_ id: String) -> Bool { claimed.withLock { $0.contains("\(directories.root)/\(id).copy") } }
+
+  private func isPinned(_ name: String) -> Bool {
+    let ids = pinned.withLock { $0 }
+    return ids.contains { name == "\($0).copy" || (name == "\($0)\(Self.secondSuffix).copy" && isInUse($0)) }
   }
 
   private var names: [String] {

@@ -34,6 +34,12 @@ package struct OriginalData: Sendable {
     try InnerMounts(of: id, in: directories).check(below: path)
   }
 
+  /// A copy or a replica, which no container can reach.
+  package init(ownPath: String, name: String) {
+    self.name = name
+    path = Self.realPath(ownPath) ?? ownPath
+  }
+
   /// Blocks. Nil when there is no such file.
   static func realPath(_ path: String) -> String? {
     guard let real = realpath(path, nil) else { return nil }

@@ -1,0 +1,30 @@
+import CLinux
+import ClusterModel
+import Foundation
+
+/// A moment by both clocks of this node: the date, which can be set, and the uptime, which ends with a boot.
+package struct NodeTime: Codable, Equatable, Sendable {
+  private static let currentBoot =
+    (try? String(contentsOfFile: "/proc/sys/kernel/random/boot_id", encoding: .utf8)) ?? UUID().uuidString
+
+  var boot: String
+  var uptimeNanoseconds: Int64
+  /// Since 1970.
+  var dateNanoseconds: Int64
+
+  package static var now: NodeTime {
+    var time = timespec()
+    clock_gettime(CLOCK_BOOTTIME, &time)
+    return NodeTime(
+      boot: String(currentBoot.prefix(36)), uptimeNanoseconds: Int64(time.tv_sec * 1_000_000_000 + time.tv_nsec),
+      dateNanoseconds: clinux_realtime())
+  }
+
+  package var uptime: Duration { .nanoseconds(uptimeNanoseconds) }
+  var date: Timestamp { Timestamp(nanosecondsSinceEpoch: dateNanoseconds) }
+
+  /// The larger of the two clocks' answers: the date may have been set back, and a paused VM's uptime stands still.
+  func elapsed(since earlier: NodeTime) -> Duration {
+    max(date - earlier.date, boot == earlier.boot ? uptime - earlier.uptime : uptime)
+  }
+}

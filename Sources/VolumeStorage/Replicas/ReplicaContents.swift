@@ -1,0 +1,31 @@
+/// What the primary says about a copy that it has sent.
+package struct ReplicaContents: Codable, Equatable, Sendable {
+  package struct Member: Codable, Equatable, Sendable {
+    package var name: String
+    /// What it is called after a promotion if it is one file.
+    package var baseName: String
+    /// Nil for a volume that has had no data yet.
+    package var sizeBytes: Int64?
+
+    package init(name: String, baseName: String, sizeBytes: Int64?) {
+      self.name = name
+      self.baseName = baseName
+      self.sizeBytes = sizeBytes
+    }
+  }
+
+  package var epoch: UInt64
+  package var generation: UInt64
+  package var isFenced = false
+  /// Of a move.
+  package var isTemporary = false
+  /// By the data id on the primary.
+  package var members: [String: Member] = [:]
+
+  package init(epoch: UInt64, generation: UInt64) {
+    self.epoch = epoch
+    self.generation = generation
+  }
+
+  var idsWithData: Set<String> { Set(members.filter { $0.value.sizeBytes != nil }.keys) }
+}

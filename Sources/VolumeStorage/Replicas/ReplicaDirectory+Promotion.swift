@@ -1,0 +1,94 @@
+package import ClusterModel
+import FileCopy
+import Foundation
+import SystemPackage
+
+extension ReplicaDirectory {
+  private var promotedFile: String { "\(path)/promoted.json" }
+
+  /// Renames the copy into volume directories. Durable when it returns. After a crash, the next call finishes it.
+  package func promote(_ promotion: ReplicaPromotion, now: NodeTime) async throws -> Replica {
+    try await finishPromotion()
+    let ids = promotion.volumes.mapValues(\.dataID)
+    if let done = ReplicaManifest.read(promotedFile), let copy = done.copy, done.targets?.mapValues(\.dataID) == ids,
+      ids.values.allSatisfy(directories.exists)
+    {
+      return copy.replica(at: now)
+    }
+    let names = promotion.volumes.values.map(\.name).sorted().joined(separator: ", ")
+    guard let copy = manifest.copy, copy.contents.epoch == promotion.epoch, !ids.isEmpty,
+      ids.keys.allSatisfy(copy.contents.members.keys.contains)
+    else {
+      throw WarrenError(
+        .failedPrecondition, "the node has no whole copy of the present data of \(names); see: warren volume list")
+    }
+    for id in ids.values where access(try directories.path(id), F_OK) == 0 {
+      throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
+    }
+    try await move(to: promotion.volumes)
+    return copy.replica(at: now)
+  }
+
+  /// Removes the replica. A standby's whole copy goes to the trash, because it may be the last copy of the data.
+  package func retire(now: NodeTime) async throws {
+    if access(manifestFile, F_OK) == 0, ReplicaManifest.read(manifestFile) == nil {
+      throw WarrenError(.dataLoss, "cannot read \(manifestFile); delete its directory if you do not need the data")
+    }
+    try await finishPromotion()
+    if let contents = manifest.copy?.contents, !contents.isTemporary {
+      let volumes = contents.members.filter { $0.value.sizeBytes != nil }.mapValues { member in
+        let words = member.name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
+        var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + ["standby"]).joined(separator: "-"))
+        volume.deletedAt = now.date
+        return volume
+      }
+      try await move(to: volumes)
+    }
+    try await directories.discard(path)
+  }
+
+  func finishPromotion() async throws {
+    let manifest = manifest
+    guard let targets = manifest.targets, let copy = manifest.copy else { return }
+    try await BlockingExecutor.run {
+      for (id, target) in targets { try install(id, of: copy, as: target) }
+      try VolumeDirectories.syncBlocking([directories.root])
+      try Errno.check(rename(manifestFile, promotedFile))
+      try VolumeDirectories.syncBlocking([path])
+    }
+  }
+
+  private func move(to volumes: [String: VolumeCopy]) async throws {
+    var manifest = manifest
+    guard let tree = manifest.copy?.trees.first else { return }
+    // A full disk must not prevent a failover.
+    if (try? CopyRoom(in: path).requireReserve()) == nil {
+      try await prune(tree == .incoming ? .spare : .incoming, keeping: [])
+    }
+    manifest.targets = volumes.mapValues { ReplicaManifest.Target(dataID: $0.dataID, record: StoredRecord($0)) }
+    try await save(manifest)
+    try await finishPromotion()
+  }
+
+  /// Blocks. Each step can be repeated.
+  private func install(_ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target) throws {
+    if directories.exists(target.dataID) || directories.trash.contains(target.dataID) { return }
+    guard let member = copy.contents.members[id], let tree = copy.trees.first else { throw Errno.invalidArgument }
+    let isDeleted = target.record.deletedAt != nil
+    let final = try isDeleted ? directories.trash.path(target.dataID) : directories.path(target.dataID)
+    let staged = "\(path)/\(target.dataID).staged"
+    try Self.makeDirectory(staged)
+    try replaceFile("\(staged)/name", with: Data(target.record.name.utf8))
+    try target.record.write(to: "\(staged)/record.json")
+    if rename(try baseFile(of: id), "\(staged)/sent.json") != 0, errno != ENOENT { throw Errno(rawValue: errno) }
+    var data = "\(staged)/data"
+    if member.sizeBytes == nil || copy.files.contains(id) {
+      try Self.makeDirectory(data)
+      try Errno.check(chmod(data, 0o755))
+    }
+    if copy.files.contains(id) { data += "/\(member.baseName)" }
+    if access(data, F_OK) != 0 { try Errno.check(rename("\(try directory(of: id, in: tree))/data", data)) }
+    try VolumeDirectories.syncBlocking(["\(staged)/data", staged])
+    try Errno.check(rename(staged, final))
+  }
+}

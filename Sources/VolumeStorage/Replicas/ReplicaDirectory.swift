@@ -1,0 +1,180 @@
+package import ClusterModel
+import FileCopy
+import Foundation
+import SystemPackage
+
+/// The replica of one group. Only `replica(at:)` may be called while another call runs.
+///
+///     GROUP.replica/manifest.json     a `ReplicaManifest`
+///     GROUP.replica/promoted.json     the manifest of the last promotion
+///     GROUP.replica/incoming/ID/data
+///     GROUP.replica/spare/ID/data
+///     GROUP.replica/ID.json           the volume's `sent.json`
+///
+/// A tree leaves the manifest before it is written to, and enters it after it is on the disk.
+package struct ReplicaDirectory: Sendable {
+  let path: String
+  let directories: VolumeDirectories
+  let copies: CopyStore
+
+  var manifestFile: String { "\(path)/manifest.json" }
+
+  /// Without the trees that have lost a volume's directory.
+  var manifest: ReplicaManifest {
+    var manifest = ReplicaManifest.read(manifestFile) ?? ReplicaManifest()
+    guard var copy = manifest.copy, manifest.targets == nil else { return manifest }
+    let ids = copy.contents.idsWithData
+    let intact = ReplicaManifest.Tree.allCases.filter { tree in ids.allSatisfy { type(of: $0, in: tree) != nil } }
+    if !intact.contains(.incoming) { manifest.token = nil }
+    copy.trees = copy.trees.filter(intact.contains)
+    manifest.copy = copy.trees.isEmpty ? nil : copy
+    return manifest
+  }
+
+  /// Nil without a whole copy.
+  package func replica(at now: NodeTime) -> Replica? { manifest.copy?.replica(at: now) }
+
+  /// Gets ready for a transfer.
+  /// - Parameter keepsCopy: makes the spare tree. Without one, a transfer gives up the present copy.
+  /// - Returns: the token of the last transfer.
+  package func begin(epoch: UInt64, keepsCopy: Bool, now: NodeTime) async throws -> UInt64? {
+    try await finishPromotion()
+    // The cluster was restored from a backup. The replica may be newer than the data that it is offered.
+    if let copy = manifest.copy, copy.contents.epoch > epoch { try await retire(now: now) }
+    var manifest = manifest
+    guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare) else { return manifest.token }
+    try await save(manifest)
+    try await makeSpare(of: copy.contents)
+    manifest.copy?.trees.append(.spare)
+    try await save(manifest)
+    return manifest.token
+  }
+
+  /// - Parameter group: the data ids of all members. Other directories are removed.
+  package func incomingTree(
+    of id: String, name: String, sizeBytes: Int64, group: Set<String>
+  ) async throws -> IncomingTree {
+    var manifest = manifest
+    manifest.copy?.trees.removeAll { $0 == .incoming }
+    if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
+    try await save(manifest)
+    try await prune(.incoming, keeping: group)
+    let directory = try directory(of: id, in: .incoming)
+    try Self.makeDirectory(directory)
+    let tree = OriginalData(ownPath: directory, name: name)
+    try await ThreadCancellation.run { cancellation in
+      let usage = try TreeUsage(of: try tree.open(), forbidding: FileStamp.Version.unknown.identity, cancellation)
+      let needed = max(sizeBytes, 0) - Int64(usage.bytes(exceptOn: nil))
+      let room = Int64(try CopyRoom(in: directory).bytes)
+      if needed <= room { return }
+      throw WarrenError(
+        .resourceExhausted,
+        "no room for \(name): it needs \(ByteCount.text(needed)), and the disk can spare \(ByteCount.text(room)); "
+          + "free some space or choose another node")
+    }
+    return IncomingTree(tree)
+  }
+
+  package func setSyncBase(_ base: FileTree, of id: String) async throws {
+    let file = try baseFile(of: id)
+    try await BlockingExecutor.run {
+      let present = FileManager.default.contents(atPath: file).flatMap {
+        try? JSONDecoder().decode(FileTree.self, from: $0)
+      }
+      if present != base { try replaceFile(file, with: JSONEncoder().encode(base)) }
+    }
+  }
+
+  /// Ends a transfer. Durable when it returns.
+  /// - Parameters:
+  ///   - contents: nil when the files do not show one moment. The earlier copy then stays the replica.
+  ///   - moment: not later than the moment that they show.
+  package func commit(_ contents: ReplicaContents?, token: UInt64, moment: NodeTime) async throws {
+    var manifest = manifest
+    let old = manifest.copy
+    let isUnchanged = old?.trees.contains(.incoming) == true
+    manifest.token = token
+    if let contents {
+      try check(contents, replacing: old?.contents)
+      let isSame = isUnchanged && old?.contents.idsWithData == contents.idsWithData
+      manifest.copy = ReplicaManifest.Copy(
+        contents: contents, trees: isSame ? old?.trees ?? [] : [.incoming],
+        files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment)
+    }
+    try Self.makeDirectory(path)
+    if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
+    try Task.checkCancellation()
+    try await save(manifest)
+  }
+
+  private func check(_ contents: ReplicaContents, replacing old: ReplicaContents?) throws {
+    for (id, member) in contents.members {
+      if member.sizeBytes == nil, old?.members[id]?.sizeBytes != nil {
+        throw WarrenError(
+          .dataLoss, "the data of \(member.name) is missing on its node, so the standby is kept; mount its disk")
+      }
+      if member.sizeBytes != nil, type(of: id, in: .incoming) == nil {
+        throw WarrenError(
+          .failedPrecondition, "\(member.name) is not a directory or a regular file; mount its directory instead")
+      }
+    }
+  }
+
+  private func makeSpare(of contents: ReplicaContents) async throws {
+    try await prune(.spare, keeping: contents.idsWithData)
+    var originals: [String: OriginalData] = [:]
+    for (id, member) in contents.members where member.sizeBytes != nil {
+      let data = "\(try directory(of: id, in: .incoming))/data"
+      originals[try directory(of: id, in: .spare)] = OriginalData(ownPath: data, name: member.name)
+    }
+    do { try await copies.mirror(originals) } catch let error as WarrenError where error.code == .resourceExhausted {
+      try await prune(.spare, keeping: [])
+      throw WarrenError(
+        error.code, "\(error.message); a standby takes twice the size of its data without reflinks; free some space")
+    }
+  }
+
+  func prune(_ tree: ReplicaManifest.Tree, keeping ids: Set<String>) async throws {
+    let parent = "\(path)/\(tree.rawValue)"
+    for name in VolumeDirectories.names(in: parent) where !ids.contains(name) {
+      try await directories.discard("\(parent)/\(name)")
+    }
+  }
+
+  /// A cancelled caller still waits, so that two writes never overlap.
+  func save(_ manifest: ReplicaManifest) async throws {
+    try await BlockingExecutor.run {
+      guard ReplicaManifest.read(manifestFile) != manifest else {
+        // A daemon may have been killed between its rename and its sync.
+        return try VolumeDirectories.syncBlocking([path])
+      }
+      try Self.makeDirectory(path)
+      try manifest.write(to: manifestFile)
+    }
+  }
+
+  func directory(of id: String, in tree: ReplicaManifest.Tree) throws -> String {
+    _ = try directories.path(id)
+    return "\(path)/\(tree.rawValue)/\(id)"
+  }
+
+  func baseFile(of id: String) throws -> String {
+    _ = try directories.path(id)
+    return "\(path)/\(id).json"
+  }
+
+  /// Nil unless it is a directory or a regular file. A link would let a container mount any path of this node.
+  private func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
+    guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
+      let type = try? FileStamp(MirrorPass.topName, in: parent)?.type
+    else { return nil }
+    return type == S_IFDIR || type == S_IFREG ? type : nil
+  }
+
+  /// With its parents, for root alone.
+  static func makeDirectory(_ path: String) throws {
+    if access(path, F_OK) == 0 { return }
+    try makeDirectory(FilePath(path).removingLastComponent().string)
+    if mkdir(path, 0o700) != 0, errno != EEXIST { throw Errno(rawValue: errno) }
+  }
+}

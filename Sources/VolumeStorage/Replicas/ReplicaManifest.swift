@@ -1,0 +1,58 @@
+import ClusterModel
+import Foundation
+
+/// The JSON file that says which of a replica's two trees are whole. Replacing it is the only step that commits.
+struct ReplicaManifest: Codable, Equatable, Sendable {
+  enum Tree: String, Codable, CaseIterable {
+    /// rsync writes here.
+    case incoming
+    /// A local copy of `incoming`, which stays whole meanwhile.
+    case spare
+  }
+
+  struct Copy: Codable, Equatable, Sendable {
+    var contents: ReplicaContents
+    /// Those that hold it.
+    var trees: [Tree]
+    /// The members that are one file.
+    var files: Set<String>
+    var confirmedAt: NodeTime
+
+    func replica(at now: NodeTime) -> Replica {
+      var replica = Replica(epoch: contents.epoch, generation: contents.generation)
+      replica.isFenced = contents.isFenced
+      replica.dataIDs = Set(contents.members.keys)
+      replica.fileDataIDs = files
+      replica.sizeBytes = contents.members.values.compactMap(\.sizeBytes).reduce(0, &+)
+      replica.confirmedAt = confirmedAt.date
+      replica.age = now.elapsed(since: confirmedAt)
+      replica.isAgeEstimated = now.boot != confirmedAt.boot
+      return replica
+    }
+  }
+
+  struct Target: Codable, Equatable, Sendable {
+    var dataID: String
+    /// With `deletedAt` it goes to the trash.
+    var record: StoredRecord
+  }
+
+  private static let currentVersion = 1
+
+  private(set) var version = currentVersion
+  /// Names the last transfer into `incoming` that ended. See `SentIndex`.
+  var token: UInt64?
+  var copy: Copy?
+  /// Set when a promotion has begun. By the data id on the primary.
+  var targets: [String: Target]?
+
+  /// Nil when the file is missing, damaged or of an unknown version.
+  static func read(_ file: String) -> ReplicaManifest? {
+    guard let bytes = FileManager.default.contents(atPath: file) else { return nil }
+    let manifest = try? JSONDecoder().decode(Self.self, from: bytes)
+    return manifest?.version == currentVersion ? manifest : nil
+  }
+
+  /// Blocks until it is on the disk.
+  func write(to file: String) throws { try replaceFile(file, with: JSONEncoder().encode(self)) }
+}

@@ -1,0 +1,127 @@
+import ClusterModel
+import Foundation
+import Subprocess
+import SystemPackage
+
+/// Runs one end of rsync 3.2 or later on a connected socket. Neither end takes arguments from the other.
+package struct Rsync: Codable, Equatable, Sendable {
+  private static let searchPath = ["/usr/local/bin", "/usr/bin", "/bin", "/usr/sbin", "/sbin"]
+  /// A database page, and the most that rsync takes.
+  private static let blockRange = (8 << 10)...(128 << 10)
+  /// Joins the client to descriptor 3, in place of ssh.
+  private static let remoteShell = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3'"
+  /// What a client of 3.2 tells its server that it supports.
+  private static let capabilities = "-e.LsfxCIv"
+  private static let partialTransfer: Int32 = 23
+  private static let vanishedFiles: Int32 = 24
+  /// Errors of the socket or the stream, and the timeout.
+  private static let connectionFailures: Set<Int32> = [10, 12, 30]
+
+  /// Off unless new holes are needed, because rsync then rewrites every run of zeros in the files that it updates.
+  var makesHoles = false
+  /// rsync keeps the checksums of a whole file in memory, so a large file needs large blocks.
+  var largestFileBytes = 0
+
+  package init() {}
+
+  /// Nil when rsync is not installed.
+  package static var program: String? {
+    searchPath.map { "\($0)/rsync" }.first(where: FileManager.default.isExecutableFile)
+  }
+
+  @discardableResult
+  package static func requireProgram() throws -> String {
+    if let program { return program }
+    throw WarrenError(.unimplemented, "rsync is not installed; install it with 'apt-get install rsync'")
+  }
+
+  private var options: [String] {
+    var block = Self.blockRange.lowerBound
+    while block < Self.blockRange.upperBound, largestFileBytes / block > 1 << 20 { block *= 2 }
+    return [
+      "--archive", "--hard-links", "--acls", "--xattrs", "--numeric-ids", "--modify-window=-1", "--inplace",
+      "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=120", "--block-size=\(block)",
+    ] + (makesHoles ? ["--sparse"] : [])
+  }
+
+  /// - Parameters:
+  ///   - mayChange: the tree is in use, so files may vanish or shrink.
+  ///   - progress: gets the bytes of the changed files that are done.
+  /// - Returns: false when some files could not be sent.
+  package func send(
+    _ tree: OriginalData, over socket: Int32, mayChange: Bool, progress: @Sendable (Int64) async throws -> Void
+  ) async throws -> Bool {
+    let own = ["--info=progress2", "--no-human-readable", "--blocking-io", "--rsh=\(Self.remoteShell)"]
+    let arguments = options + own + ["/volume/data", "peer:/volume/"]
+    return try await run(.sender, arguments, in: tree, over: socket, mayChange: mayChange, progress: progress)
+  }
+
+  /// Updates `data` in the directory.
+  func receive(into directory: OriginalData, over socket: Int32, mayChange: Bool) async throws {
+    let arguments = ["--server", Self.capabilities] + options + [".", "/volume/"]
+    _ = try await run(.receiver, arguments, in: directory, over: socket, mayChange: mayChange) { _ in }
+  }
+
+  private func run(
+    _ side: RsyncJail.Side, _ arguments: [String], in tree: OriginalData, over socket: Int32, mayChange: Bool,
+    progress: @Sendable (Int64) async throws -> Void
+  ) async throws -> Bool {
+    let command = [try Self.requireProgram()] + arguments
+    let jailed = try await onOwnThread { try RsyncJail.arguments(side, tree: tree, command: command) }
+    var platform = PlatformOptions()
+    platform.createSession = true
+    let result: ExecutionResult<String, SequenceOutput, SequenceOutput>
+    do {
+      result = try await Subprocess.run(
+        .name("setpriv"), arguments: Arguments(jailed),
+        environment: .custom(["PATH": Self.searchPath.joined(separator: ":"), "LC_ALL": "C"]),
+        platformOptions: platform,
+        input: .fileDescriptor(FileDescriptor(rawValue: socket), closeAfterSpawningProcess: false),
+        output: .sequence, error: .sequence
+      ) { execution in
+        async let words = Program.firstLines(of: execution.standardError)
+        do {
+          for try await buffer in execution.standardOutput {
+            if let done = Self.doneBytes(in: buffer.withUnsafeBytes { Array($0) }) { try await progress(done) }
+          }
+        } catch {
+          try? execution.send(signal: .kill)
+          throw error
+        }
+        return try await words
+      }
+    } catch let error as SubprocessError {
+      try Task.checkCancellation()
+      throw WarrenError(.unimplemented, "rsync did not start; install util-linux", cause: error)
+    }
+    try Task.checkCancellation()
+    guard case .exited(let status) = result.terminationStatus else {
+      throw WarrenError(.unavailable, "rsync was killed while it copied \(tree.name); check the node's memory")
+    }
+    if status == 0 || (mayChange && status == Self.vanishedFiles) { return true }
+    let words = result.closureResult
+    // The sender gets this status too, with the names of the files, and does not commit.
+    if side == .receiver, status == Self.partialTransfer { return false }
+    // A file shrank while it was read. Other errors would be the same after the writers have stopped.
+    if mayChange, status == Self.partialTransfer, words.contains("No data available") { return false }
+    throw Self.failure(status, words: words, name: tree.name)
+  }
+
+  /// A report starts with a carriage return, and its first field is the count.
+  private static func doneBytes(in output: [UInt8]) -> Int64? {
+    guard let start = output.lastIndex(of: UInt8(ascii: "\r")) else { return nil }
+    let fields = String(decoding: output[(start + 1)...], as: UTF8.self).split(separator: " ")
+    return fields.count > 1 ? Int64(fields[0]) : nil
+  }
+
+  private static func failure(_ status: Int32, words: String, name: String) -> WarrenError {
+    if words.contains("No space left") || words.contains("quota exceeded") {
+      return WarrenError(.resourceExhausted, "no room for \(name): the receiving disk is full; free some space")
+    }
+    let said = words.clipped(toBytes: 500)
+    if connectionFailures.contains(status) || words.contains("Broken pipe") {
+      return WarrenError(.unavailable, "the transfer of \(name) was cut off (\(said)); check both nodes")
+    }
+    return WarrenError(.failedPrecondition, "rsync could not copy \(name) (\(said)); check the disks of both nodes")
+  }
+}
