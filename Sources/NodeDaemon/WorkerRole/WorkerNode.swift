@@ -96,11 +96,14 @@ struct WorkerNode: Service {
     let copies = DataCopier(volumes: volumes, containers: containers, now: { .now }, logger: logger)
     let backups = BackupReconciler(
       copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now }, logger: logger)
+    let peers = PeerChannel(node: nodeID, logger: logger)
+    let replication = ReplicationReconciler(
+      volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { _ in false })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups, catalog: catalog,
-      ownPorts: ownPorts,
+      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups,
+      standbys: [peers, replication], catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),
       ingress: [ingress], address: address)
@@ -110,7 +113,8 @@ struct WorkerNode: Service {
       configuration: Agent.Configuration(node: node), runtime: runtime, reconcilers: reconcilers, session: session,
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(
-      agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, cluster: routing,
+      agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, replicas: replication,
+      cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, now: { .now })
   }
 

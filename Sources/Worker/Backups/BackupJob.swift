@@ -148,5 +148,5 @@ struct BackupJob: Sendable {
 }
 
 extension BackupPlan.Item {
-  fileprivate var data: CopiedData { CopiedData(dataID: volume.dataID, name: volume.name, hostPath: volume.hostPath) }
+  fileprivate var data: CopiedData { CopiedData(volume) }
 }

@@ -15,6 +15,8 @@ package struct CopiedData: Hashable, Sendable {
     self.hostPath = hostPath
   }
 
+  init(_ volume: ClusterVolume) { self.init(dataID: volume.dataID, name: volume.name, hostPath: volume.hostPath) }
+
   package init(_ binding: VolumeBinding) {
     self.init(dataID: binding.dataID, name: binding.name, hostPath: binding.hostPath)
   }

@@ -2,7 +2,7 @@ package import ClusterModel
 package import Containerd
 package import Logging
 import NIOConcurrencyHelpers
-import VolumeStorage
+package import VolumeStorage
 
 /// Copies the node's data while its services run. As a reconciler it learns which containers write to what.
 package struct DataCopier: DataCopying {
@@ -40,21 +40,30 @@ package struct DataCopier: DataCopying {
     try await waitForAdoption()
     var originals: [String: OriginalData] = [:]
     for data in group { originals[data.dataID] = try await locate(data) }
+    var isCopied = false
+    do {
+      return try await withCopy(of: originals, maxFreeze: maxFreeze) { copy in
+        isCopied = true
+        return try await body(copy)
+      }
+    } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
+  }
+
+  /// - Parameter originals: by the id under which each copy is kept.
+  func withCopy<Value: Sendable>(
+    of originals: [String: OriginalData], maxFreeze: Duration, _ body: (DataCopy) async throws -> Value
+  ) async throws -> Value {
     let moment = NIOLockedValueBox(DataCopy(paths: [:], frozenFor: .zero, takenAt: now()))
-    let freeze: CopyStore.Freeze = { [originals] work in
+    let freeze: CopyStore.Freeze = { work in
       let start = now()
       let took = try await whileFrozen(Array(originals.values), limit: maxFreeze, work)
       moment.withLockedValue { $0 = DataCopy(paths: [:], frozenFor: took, takenAt: start) }
     }
-    var isCopied = false
-    do {
-      return try await store.withCopy(of: originals, freeze: freeze) { paths in
-        isCopied = true
-        var copy = moment.withLockedValue { $0 }
-        copy.paths = paths
-        return try await body(copy)
-      }
-    } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
+    return try await store.withCopy(of: originals, freeze: freeze) { paths in
+      var copy = moment.withLockedValue { $0 }
+      copy.paths = paths
+      return try await body(copy)
+    }
   }
 
   package func withDump<Value: Sendable>(
@@ -97,7 +106,7 @@ package struct DataCopier: DataCopying {
     return users.withLockedValue { $0.sawWriter(during: watch) } ? .live(reason: "a task started") : .consistent
   }
 
-  private func locate(_ data: CopiedData) async throws -> OriginalData {
+  package func locate(_ data: CopiedData) async throws -> OriginalData {
     try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
   }
 
@@ -119,7 +128,7 @@ package struct DataCopier: DataCopying {
     }
   }
 
-  private func waitForAdoption() async throws {
+  func waitForAdoption() async throws {
     var waited = Duration.zero
     while !hasAdopted.withLockedValue({ $0 }) {
       guard waited < Self.adoptionLimit else {

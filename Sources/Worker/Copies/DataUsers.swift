@@ -35,6 +35,11 @@ struct DataUsers {
 
   func writers(of paths: [String]) -> Set<String> { Set(users.filter { $0.value.writes(toAnyOf: paths) }.keys) }
 
+  /// Leaves out containers that mount a directory above the paths, such as monitors with `/`, which no move stops.
+  func hasWriter(within paths: [String]) -> Bool {
+    users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
+  }
+
   /// Where a dump of the path may run, best first. One-off commands and jobs may end at any time, and are left out.
   func dumpCandidates(for path: String, service: String?) -> [String] {
     let eligible = users.filter { !$0.value.isRun && (service == nil || $0.value.service == service) }
@@ -49,6 +54,8 @@ struct DataUsers {
   }
 
   func sawWriter(during watch: Int) -> Bool { watches[watch]?.sawWriter == true }
+
+  mutating func forgetWriters(during watch: Int) { watches[watch]?.sawWriter = false }
 
   mutating func endWatch(_ watch: Int) { watches[watch] = nil }
 }

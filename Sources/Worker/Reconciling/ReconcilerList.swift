@@ -12,7 +12,7 @@ package struct ReconcilerList: NodeReconciler {
   /// - Parameter parallelCreations: more than a few only compete for disk and processor.
   package init(
     secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, copies: DataCopier? = nil,
-    backups: BackupReconciler? = nil,
+    backups: BackupReconciler? = nil, standbys: [any NodeReconciler] = [],
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
     ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
@@ -20,7 +20,7 @@ package struct ReconcilerList: NodeReconciler {
     let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, copies, backups, catalog, ownPorts]
     // The floating address leaves before the network closes the proxy's ports.
     let last: [(any NodeReconciler)?] = [CreationLimit(parallelCreations), network, address]
-    self.init(waiting.compactMap(\.self) + ingress + last.compactMap(\.self))
+    self.init(waiting.compactMap(\.self) + standbys + ingress + last.compactMap(\.self))
   }
 
   package func take(_ state: Assignment) async {

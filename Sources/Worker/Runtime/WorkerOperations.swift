@@ -11,6 +11,7 @@ package struct WorkerOperations: NodeOperations {
   private let restorer: SnapshotRestorer
   private let copies: DataCopier
   package let backups: (any BackupOperations)?
+  package let replicas: (any ReplicaOperations)?
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let address: AddressReconciler?
@@ -18,7 +19,7 @@ package struct WorkerOperations: NodeOperations {
 
   package init(
     agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier,
-    backups: BackupReconciler? = nil, cluster: ClusterRouting?,
+    backups: BackupReconciler? = nil, replicas: ReplicationReconciler? = nil, cluster: ClusterRouting?,
     prober: PortProber? = nil, address: AddressReconciler? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
@@ -29,6 +30,7 @@ package struct WorkerOperations: NodeOperations {
     restorer = SnapshotRestorer(agent: agent, directories: volumes.mounter.directories)
     self.copies = copies
     self.backups = backups
+    self.replicas = replicas
     self.cluster = cluster
     self.prober = prober
     self.address = address

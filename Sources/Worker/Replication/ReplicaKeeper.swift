@@ -1,0 +1,101 @@
+import ClusterModel
+import Logging
+import VolumeStorage
+
+/// The receiving side of a node: it takes copies, promotes replicas, and retires those that have no plan any more.
+actor ReplicaKeeper {
+  private let store: ReplicaStore
+  private let clock: any Clock<Duration>
+  private let now: @Sendable () -> NodeTime
+  private let logger: Logger
+  private let jobs = GroupJobs()
+  /// Those that name this node as the standby's.
+  private var plans: [String: StandbyPlan] = [:]
+  private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
+
+  init(store: ReplicaStore, clock: any Clock<Duration>, now: @escaping @Sendable () -> NodeTime, logger: Logger) {
+    self.store = store
+    self.clock = clock
+    self.now = now
+    self.logger = logger
+  }
+
+  func follow(_ plans: [String: StandbyPlan]) {
+    for (id, old) in self.plans where plans[id]?.continues(old) != true { jobs.preempt(id) }
+    self.plans = plans
+  }
+
+  func statuses() -> [ReplicaStatus] {
+    plans.keys.map { id in
+      var status = ReplicaStatus(group: id)
+      status.replica = try? store.directory(of: id).replica(at: now())
+      return status
+    }
+  }
+
+  func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
+    let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store, now] in
+      try await store.directory(of: promotion.group).promote(promotion, now: now())
+    }
+    logger.notice("replica.promoted", metadata: ["group": "\(promotion.group)", "age": "\(replica.age)"])
+    return replica
+  }
+
+  /// Only after a manager has sent all plans: the journal may have been lost.
+  func retireUnplanned() async {
+    for id in store.replicaGroups where plans[id] == nil {
+      do { try await jobs.run(id, isPreemptible: false) { try await self.retire(id) } } catch {
+        if Task.isCancelled { return }
+        logger.warning("replica.not-retired", metadata: ["group": "\(id)", "error": "\(store.explain(error))"])
+      }
+    }
+  }
+
+  func accept(_ connection: PeerConnection, for group: String) { connections[group]?.yield(connection) }
+
+  nonisolated func serve(_ group: String, from sender: NodeID, _ connection: PeerConnection) async throws {
+    try await ReplicationLink.run(over: connection, clock: clock) { [self] link in
+      var answer = ReplicationMessage.done
+      do {
+        let begin = try await link.receive()
+        // Also here, so that a superseded primary cannot interrupt the present one.
+        _ = try await plan(of: group, admitting: begin, from: sender)
+        try await jobs.run(group, isPreemptible: true) { try await self.receive(group, begin, from: sender, link) }
+      } catch {
+        let error = store.explain(error)
+        answer = .failed(code: error.code.rawValue, message: error.message)
+      }
+      // The primary closes the connection when it has read the answer.
+      _ = try await link.ask(answer)
+    }
+  }
+
+  private func retire(_ group: String) async throws {
+    guard plans[group] == nil else { return }
+    try await store.directory(of: group).retire(now: now())
+    logger.info("replica.retired", metadata: ["group": "\(group)"])
+  }
+
+  private func receive(
+    _ group: String, _ begin: ReplicationMessage, from sender: NodeID, _ link: ReplicationLink
+  ) async throws {
+    let plan = try plan(of: group, admitting: begin, from: sender)
+    let (arrivals, sink) = AsyncStream.makeStream(of: PeerConnection.self, bufferingPolicy: .bufferingNewest(4))
+    connections[group] = sink
+    defer { connections[group] = nil }
+    let receiver = ReplicaReceiver(
+      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals, clock: clock, now: now)
+    try await receiver.run()
+  }
+
+  private func plan(of group: String, admitting begin: ReplicationMessage, from sender: NodeID) throws -> StandbyPlan {
+    guard case .begin(let epoch, let generation, let dataIDs) = begin else { throw ReplicationMessage.unexpected }
+    guard let plan = plans[group], plan.primary == sender, plan.epoch == epoch, plan.generation == generation,
+      plan.dataIDs == dataIDs
+    else {
+      throw WarrenError(.unavailable, "the two nodes disagree about the standby; check that both reach a manager")
+    }
+    guard plan.isPromoting else { return plan }
+    throw WarrenError(.unavailable, "the standby is being promoted; see: warren volume list")
+  }
+}

@@ -1,0 +1,72 @@
+import ClusterModel
+import Foundation
+import Sockets
+import VolumeStorage
+
+/// Receives one copy of a group into its replica.
+struct ReplicaReceiver: Sendable {
+  let plan: StandbyPlan
+  let directory: ReplicaDirectory
+  let link: ReplicationLink
+  /// The group's connections for rsync.
+  let connections: AsyncStream<PeerConnection>
+  let clock: any Clock<Duration>
+  let now: @Sendable () -> NodeTime
+
+  /// Starts after the message `begin`.
+  func run() async throws {
+    try Rsync.requireProgram()
+    let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: now())
+    // The primary reads its data only after this, so the age is never too small, whatever its clock says.
+    let moment = now()
+    try await link.send(.ready(token: token))
+    while true {
+      switch try await link.receive() {
+      case .volume(let id, let sizeBytes): try await receive(try member(id), sizeBytes: sizeBytes)
+      case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
+      case .commit(let sizes, let isFenced, let token):
+        let contents = sizes.map { self.contents($0, isFenced: isFenced) }
+        return try await directory.commit(contents, token: token, moment: moment)
+      default: throw ReplicationMessage.unexpected
+      }
+      try await link.send(.done)
+    }
+  }
+
+  private func member(_ id: String) throws -> ClusterVolume {
+    if let volume = plan.volumes.first(where: { $0.dataID == id }) { return volume }
+    throw ReplicationMessage.unexpected
+  }
+
+  private func contents(_ sizes: [String: Int64], isFenced: Bool) -> ReplicaContents {
+    var contents = ReplicaContents(epoch: plan.epoch, generation: plan.generation)
+    contents.isFenced = isFenced
+    contents.isTemporary = plan.isTemporary
+    for volume in plan.volumes {
+      let baseName = volume.hostPath?.split(separator: "/").last.map(String.init) ?? "data"
+      contents.members[volume.dataID] = .init(name: volume.name, baseName: baseName, sizeBytes: sizes[volume.dataID])
+    }
+    return contents
+  }
+
+  private func receive(_ volume: ClusterVolume, sizeBytes: Int64) async throws {
+    var tree = try await directory.incomingTree(
+      of: volume.dataID, name: volume.name, sizeBytes: sizeBytes, group: Set(plan.volumes.map(\.dataID)))
+    var message = try await link.ask(.done)
+    while case .files(let list) = message {
+      try await tree.prepare(list)
+      message = try await link.ask(.done)
+    }
+    guard case .transfer(let mayChange) = message else { throw ReplicationMessage.unexpected }
+    let ticket = UUID().uuidString
+    try await link.send(.accepted(rsync: tree.rsync, ticket: ticket))
+    for await connection in connections {
+      // It may be a late one of an earlier copy.
+      guard (try? await connection.receive(atMost: ticket.utf8.count)) == Array(ticket.utf8) else { continue }
+      connection.socket.setTimeout(seconds: 0)
+      defer { connection.socket.shutDown() }
+      return try await tree.receive(over: connection.socket.descriptor, mayChange: mayChange, clock: clock)
+    }
+    throw CancellationError()
+  }
+}

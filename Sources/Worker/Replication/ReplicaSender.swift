@@ -1,0 +1,160 @@
+import ClusterModel
+import NIOConcurrencyHelpers
+import Sockets
+import VolumeStorage
+
+/// Sends one copy of a group from its primary.
+struct ReplicaSender: Sendable {
+  enum Method: Equatable {
+    /// From a point-in-time copy.
+    case copy(maxFreeze: Duration)
+    /// From the data while it is written to. That makes no replica, and only shortens the next copy.
+    case live
+    /// From the data, which has no writers.
+    case stopped
+  }
+
+  struct Outcome: Sendable {
+    var isFenced = false
+    var frozenFor = Duration.zero
+    /// The size of the files that rsync had to compare; nil when it did not run.
+    var changedBytes: Int64?
+  }
+
+  /// The point-in-time copy needs a longer freeze or more room. Nothing was sent.
+  struct CopyFailure: Error {
+    var error: WarrenError
+  }
+
+  private static let filesInMessage = 2000
+  private static let reasonWait = Duration.seconds(2)
+
+  let plan: StandbyPlan
+  let peers: PeerChannel
+  let source: any ReplicaSource
+  let store: ReplicaStore
+  let clock: any Clock<Duration>
+  let isFenced: @Sendable (StandbyPlan) async -> Bool
+  let report: FetchReport
+
+  /// Nothing is frozen before the receiver has said that it is ready.
+  func send(_ method: Method) async throws -> Outcome {
+    try Rsync.requireProgram()
+    return try await ReplicationLink.run(over: try await connect(for: .replication), clock: clock) { link in
+      let isFenced = plan.isTemporary ? false : await isFenced(plan)
+      let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
+      guard case .ready(let token) = answer else { throw ReplicationMessage.unexpected }
+      let originals = try await locate()
+      guard case .copy(let maxFreeze) = method else {
+        return try await send(originals, method, after: token, isFenced: isFenced, link)
+      }
+      return try await withCopy(of: originals, maxFreeze: maxFreeze) { trees in
+        try await send(trees, method, after: token, isFenced: isFenced, link)
+      }
+    }
+  }
+
+  private func connect(for purpose: PeerHandshake.Purpose) async throws -> PeerConnection {
+    guard let receiver = plan.standbyNode else {
+      throw WarrenError(.failedPrecondition, "no node can take the standby; see: warren volume list")
+    }
+    return try await peers.connect(to: receiver, in: plan, for: purpose)
+  }
+
+  private func locate() async throws -> [String: OriginalData] {
+    var originals: [String: OriginalData] = [:]
+    for volume in plan.volumes {
+      do { originals[volume.dataID] = try await source.locate(CopiedData(volume)) } catch let error as WarrenError {
+        // The plan may be old, so the receiver checks this too.
+        guard error.code == .dataLoss, !volume.hasData else { throw error }
+      }
+    }
+    return originals
+  }
+
+  private func withCopy(
+    of originals: [String: OriginalData], maxFreeze: Duration,
+    _ body: @Sendable ([String: OriginalData]) async throws -> Outcome
+  ) async throws -> Outcome {
+    let result = NIOLockedValueBox<Outcome?>(nil)
+    do {
+      try await source.withStandbyCopy(of: originals, maxFreeze: maxFreeze) { copy in
+        result.withLockedValue { $0 = Outcome() }
+        try await clock.sleep(for: TreeScan.copySettleTime)
+        var trees: [String: OriginalData] = [:]
+        for (id, path) in copy.paths { trees[id] = OriginalData(ownPath: path, name: originals[id]?.name ?? id) }
+        var outcome = try await body(trees)
+        outcome.frozenFor = copy.frozenFor
+        result.withLockedValue { $0 = outcome }
+      }
+    } catch let error as WarrenError where result.withLockedValue({ $0 == nil }) {
+      guard error.code == .deadlineExceeded || error.code == .resourceExhausted else { throw error }
+      let remedy = error.code == .deadlineExceeded ? "raise --max-freeze" : "free some space"
+      throw CopyFailure(
+        error: WarrenError(error.code, "\(error.message); \(remedy), or use a file system with reflinks (XFS, btrfs)"))
+    }
+    return result.withLockedValue { $0 } ?? Outcome()
+  }
+
+  private func send(
+    _ trees: [String: OriginalData], _ method: Method, after token: UInt64?, isFenced: Bool, _ link: ReplicationLink
+  ) async throws -> Outcome {
+    let sent = try await store.sent(of: plan.id, token: token)
+    var scans: [String: TreeScan] = [:]
+    for (id, tree) in trees {
+      scans[id] = try await TreeScan.run(on: tree, id: id, isLive: method == .live || method == .stopped, sent: sent)
+    }
+    var fingerprints = scans.values.reduce(into: Set<UInt64>()) { $0.formUnion($1.fingerprints) }
+    let changed = scans.filter(\.value.isChanged)
+    let isUnchanged = changed.isEmpty && fingerprints == sent
+    let next = (isUnchanged ? token : nil) ?? UInt64.random(in: 0..<1 << 53)
+    if !isUnchanged {
+      // Whatever becomes of this transfer, the files that it leaves alone are still equal.
+      try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
+    }
+    let total = changed.values.map(\.changedBytes).reduce(0, &+)
+    var done: Int64 = 0
+    for (id, scan) in changed {
+      guard let tree = trees[id] else { continue }
+      try await report(done, total)
+      let isComplete = try await transfer(tree, id: id, scan, mayChange: method == .live, link) { [done] in
+        try await report(min(done &+ $0, total), total)
+      }
+      if !isComplete { fingerprints.subtract(scan.fingerprints.subtracting(sent)) }
+      done &+= scan.changedBytes
+    }
+    for id in trees.keys {
+      if let base = store.syncBase(of: id) { try await link.tell(.syncBase(id: id, base: base)) }
+    }
+    let sizes = method == .live ? nil : scans.mapValues(\.allocatedBytes)
+    try await link.tell(.commit(sizes: sizes, isFenced: isFenced, token: next))
+    if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
+    return Outcome(isFenced: isFenced, changedBytes: changed.isEmpty ? nil : total)
+  }
+
+  private func transfer(
+    _ tree: OriginalData, id: String, _ scan: TreeScan, mayChange: Bool, _ link: ReplicationLink,
+    progress: @Sendable (Int64) async throws -> Void
+  ) async throws -> Bool {
+    try await link.tell(.volume(id: id, sizeBytes: scan.allocatedBytes))
+    for start in stride(from: 0, to: scan.files.count, by: Self.filesInMessage) {
+      try await link.tell(.files(list: Array(scan.files[start...].prefix(Self.filesInMessage))))
+    }
+    guard case .accepted(let rsync, let ticket) = try await link.ask(.transfer(mayChange: mayChange)) else {
+      throw ReplicationMessage.unexpected
+    }
+    let connection = try await connect(for: .files)
+    defer { connection.socket.shutDown() }
+    try await connection.send(Array(ticket.utf8))
+    connection.socket.setTimeout(seconds: 0)
+    let socket = connection.socket.descriptor
+    let isComplete: Bool
+    do { isComplete = try await rsync.send(tree, over: socket, mayChange: mayChange, progress: progress) } catch {
+      // If the receiver cut rsync off, its reason arrives meanwhile and ends the link.
+      if (error as? WarrenError)?.code == .unavailable { try await clock.sleep(for: Self.reasonWait) }
+      throw error
+    }
+    guard case .done = try await link.receive() else { throw ReplicationMessage.unexpected }
+    return isComplete
+  }
+}

@@ -1,0 +1,86 @@
+package import ClusterModel
+package import Logging
+import VolumeStorage
+
+/// Keeps standbys up to date from the plans in the journal, so it needs no manager. See docs/design/copies.md.
+package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
+  /// One copy starts in each, so that the freezes of many groups do not compete.
+  private static let tick = Duration.milliseconds(500)
+
+  private let node: NodeID
+  private let store: ReplicaStore
+  private let feeder: ReplicaFeeder
+  private let keeper: ReplicaKeeper
+  private let clock: any Clock<Duration>
+  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let cleanUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private var plans: [String: StandbyPlan] = [:]
+  private var hasAllPlans = false
+
+  /// - Parameter isFenced: whether the writers of this plan need a lease.
+  package init(
+    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel,
+    clock: any Clock<Duration> = .continuous, logger: Logger,
+    isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
+  ) {
+    let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
+    let keeper = ReplicaKeeper(store: store, clock: clock, now: { .now }, logger: logger)
+    let makeSender: ReplicaFeeder.MakeSender = {
+      ReplicaSender(plan: $0, peers: peers, source: source, store: store, clock: clock, isFenced: isFenced, report: $1)
+    }
+    feeder = ReplicaFeeder(
+      source: source, store: store, clock: clock, now: { .now }, logger: logger, makeSender: makeSender)
+    node = peers.node
+    self.store = store
+    self.keeper = keeper
+    self.clock = clock
+    peers.serve(.replication) { try await keeper.serve($0, from: $1, $2) }
+    peers.serve(.files) { group, _, connection in await keeper.accept(connection, for: group) }
+  }
+
+  package func take(_ state: Assignment) async {
+    guard state.isComplete || !state.standbys.isEmpty else { return }
+    if state.isComplete { plans = [:] }
+    for id in state.standbys.removed { plans[id] = nil }
+    for plan in state.standbys.updated { plans[plan.id] = plan }
+    await keeper.follow(plans.filter { $0.value.standbyNode == node })
+    await feeder.follow(plans.filter { $0.value.primary == node })
+    if state.isComplete { hasAllPlans = true }
+    wakeUps.continuation.yield()
+    cleanUps.continuation.yield()
+  }
+
+  package func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { for await _ in self.cleanUps.stream { await self.cleanUp() } }
+      for await _ in wakeUps.stream {
+        while plans.values.contains(where: { $0.primary == node }), (try? await clock.sleep(for: Self.tick)) != nil {
+          group.addTask { await self.feeder.sendDueCopy() }
+        }
+      }
+    }
+  }
+
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.continuation.yield() }
+
+  package func leave() async {
+    await take(.complete([]))
+    await cleanUp()
+  }
+
+  package func listReplicas() async -> [ReplicaStatus] { await feeder.statuses + keeper.statuses() }
+
+  package func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
+    do { try await feeder.sync(sync, report: report) } catch { throw store.explain(error) }
+  }
+
+  package func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {
+    do { return try await keeper.promote(promotion) } catch { throw store.explain(error) }
+  }
+
+  private func cleanUp() async {
+    guard hasAllPlans else { return }
+    store.removeIndexes(keeping: Set(plans.filter { $0.value.primary == node }.keys))
+    await keeper.retireUnplanned()
+  }
+}

@@ -1,0 +1,28 @@
+import ClusterModel
+
+/// Decides when a group's next copy is due. Its times are uptimes. A new schedule is due at once.
+struct ReplicationSchedule {
+  enum Result {
+    case copied
+    /// Copied, but an automatic failover cannot use it yet.
+    case unfenced
+    /// Another try costs little, because nothing is frozen until the receiver answers.
+    case unreachable
+    case failed
+  }
+
+  private(set) var due = Duration.zero
+  private var unreachable = ExponentialBackoff(.seconds(1)...(.seconds(10)))
+  private var costly = ExponentialBackoff(.seconds(10)...(.seconds(3600)))
+
+  mutating func note(_ result: Result, start: Duration, end: Duration, interval: Duration) {
+    switch result {
+    case .copied:
+      self = ReplicationSchedule()
+      // The pause lets the writers catch up, and a backup have its turn, when copies take longer than the interval.
+      due = max(start + interval, end + min(interval / 2, .seconds(10)))
+    case .unreachable: due = end + min(unreachable.next(), interval)
+    case .unfenced, .failed: due = end + min(costly.next(), interval)
+    }
+  }
+}
