@@ -69,7 +69,7 @@ package struct Finding: Hashable, Sendable {
 
   /// Whether it says what a change means for the data of a mount.
   package var isAboutData: Bool {
-    [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound].contains(kind)
+    [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .standby].contains(kind)
   }
 
   /// Whether the plan's own transaction makes it true.

@@ -103,16 +103,6 @@ extension ManagerAPI {
     }
   }
 
-  package func updateVolume(
-    request: Warren_V1_UpdateVolumeRequest, context: ServerContext
-  ) async throws -> Warren_V1_UpdateVolumeResponse {
-    let policy = request.backup.method == .unspecified ? nil : try BackupPolicy(wire: request.backup)
-    let id = try await store.update {
-      request.hasBackup ? try $0.setBackupPolicy(policy, of: request.id) : try $0.view.findVolume(request.id).id
-    }
-    return try .with { $0.volume = try answer(id) }
-  }
-
   private func backupContext() throws(WarrenError) -> BackupContext {
     if let backups { return backups }
     throw WarrenError(.failedPrecondition, "this manager was started without backups; ask another manager")

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterSecurity
+import ClusterStore
 import Containerd
 import FoundationEssentials
 package import GRPCCore
@@ -101,16 +102,20 @@ extension ManagerAPI {
     }
     let target = try operations(on: id, for: "the image's destination")
     guard let name = try? ImageReference(request.reference).description else { return }
-    let record = view.images[Identifier(name)]
-    var sources: [NodeID: any NodeOperations] = [:]
-    for node in view.imageSources(record, for: id) { sources[node] = try? operations(on: node, for: "") }
-    let copy = ImageCopy(name: name, record: record, sources: sources)
+    let copy = imageCopy(of: name, to: id, in: view)
     // A node turns to the registry after five seconds of silence, and a source may be on a slow link.
-    if record != nil, !sources.isEmpty { try await response.write(.init()) }
+    if copy.record != nil, !copy.sources.isEmpty { try await response.write(.init()) }
     let isCopied = try await context.whileConnected {
       try await copy.run(to: target) { source in try await response.write(.with { $0.sourceNodeID = source.rawValue }) }
     }
-    if isCopied, let record { try await store.update { try $0.noteCopy(of: record, to: id) } }
+    if isCopied, let record = copy.record { try await store.update { try $0.noteCopy(of: record, to: id) } }
+  }
+
+  func imageCopy(of name: String, to id: NodeID, in view: StoreView) -> ImageCopy {
+    let record = view.images[Identifier(name)]
+    var sources: [NodeID: any NodeOperations] = [:]
+    for node in view.imageSources(record, for: id) { sources[node] = try? operations(on: node, for: "") }
+    return ImageCopy(name: name, record: record, sources: sources)
   }
 
   package func listImages(request: Warren_V1_ListImagesRequest, context: ServerContext) async throws -> Warren_V1_ListImagesResponse {

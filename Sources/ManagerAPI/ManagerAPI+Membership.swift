@@ -22,7 +22,8 @@ extension ManagerAPI {
         return .with { $0.underWay = transaction.view.node(NodeID(earlier.objectID)) != nil }
       }
       var node = try transaction.view.findNode(request.id)
-      let volumes = try transaction.view.volumeNotes(forRemovalOf: node, force: request.force)
+      var volumes = try transaction.view.volumeNotes(forRemovalOf: node, force: request.force)
+      volumes += try transaction.view.standbyNotes(forRemovalOf: node.id, force: request.force)
       let rules = MembershipRules(view: transaction.view, overview: overview)
       let notes = try rules.removal(of: node, force: request.force, isOwnWish: own != nil) + volumes
       try Self.countOnOthers(than: node, &transaction)

@@ -46,7 +46,8 @@ extension ManagerAPI {
       return .with { $0.volume = unknown }
     }
     let inventory = await inventory(of: [volume.nodeID.flatMap(view.node)].compactMap(\.self), data: volume.dataID, withSizes: true)
-    return .with { $0.volume = Self.answer(volume, view.volumeKeepers(), inventory).withLastBackup(in: view) }
+    let answer = Self.answer(volume, view.volumeKeepers(), inventory).withLastBackup(in: view)
+    return .with { $0.volume = answer.withStandby(among: standbys) }
   }
 
   package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws -> Warren_V1_ListVolumesResponse {
@@ -55,7 +56,8 @@ extension ManagerAPI {
     let inventory = request.askNodes || request.sizes ? await inventory(of: Array(view.nodes), withSizes: request.sizes) : Inventory()
     let users = view.volumeKeepers()
     let records = view.volumes.filter { request.paths || !$0.isPath }
-    let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view) }
+    let standbys = standbys
+    let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view).withStandby(among: standbys) }
     let all = known + inventory.unknown(in: store.view)
     let (page, next) = try Pager(request.page).page(all, by: { "\($0.id)/\($0.nodeID)" }, wire: { $0 })
     return .with { ($0.volumes, $0.nextPageToken, $0.notes) = (page, next, inventory.notes.sorted()) }
@@ -70,6 +72,7 @@ extension ManagerAPI {
       }
       let volume = try transaction.view.findVolume(request.id)
       try volume.requireUnlocked()
+      try transaction.view.requireNoLastCopy(of: volume)
       guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
       try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
       if volume.isPath { return (volume.id, try dataPlan(survey).release(volume, in: &transaction)) }
@@ -102,7 +105,11 @@ extension ManagerAPI {
 
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
-    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), Inventory())
+    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), Inventory()).withStandby(among: standbys)
+  }
+
+  private var standbys: [VolumeID: Warren_V1_StandbyStatus] {
+    conditionReader.standbys(in: store.view, now: store.now())
   }
 
   /// A transaction that a repeated request does not run again.
@@ -155,6 +162,12 @@ extension ManagerAPI {
 }
 
 extension Warren_V1_Volume {
+  fileprivate func withStandby(among standbys: [VolumeID: Warren_V1_StandbyStatus]) -> Self {
+    var answer = self
+    if let status = standbys[VolumeID(id)] { answer.standbyStatus = status }
+    return answer
+  }
+
   fileprivate func withLastBackup(in view: StoreView) -> Self {
     var answer = self
     if let time = view.lastBackup(of: VolumeID(id)) { answer.lastBackupAt = time.wire }

@@ -55,6 +55,7 @@ package enum Daemon {
       var pages = ObservabilityPages(registry: registry, checks: parts.checks + [disk] + (worker?.healthChecks ?? []))
       if let worker { pages.usage = { await worker.operations.usage() } }
       pages.conditions = parts.conditions
+      pages.standbyAges = parts.standbyAges
       services.append(
         ObservabilityServer(
           host: address.host, port: address.port, isRequired: configuration.metricsAddressIsRequired, ports: metrics,

@@ -32,6 +32,7 @@ struct RoleParts {
   var checks: [SelfCheck] = []
   /// Nil on a worker.
   var conditions: (@Sendable () -> [Condition])?
+  var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?
   /// Started last, and stopped first.

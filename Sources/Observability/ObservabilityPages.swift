@@ -17,6 +17,8 @@ package struct ObservabilityPages: Sendable {
   package var usage: @Sendable () async -> [ResourceUsage] = { [] }
   /// Nil on a worker.
   package var conditions: (@Sendable () -> [Condition])?
+  /// By volume. Only the leader has any.
+  package var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
 
   package init(registry: PrometheusRegistry, checks: [SelfCheck], patience: Duration = .seconds(2)) {
     self.registry = registry
@@ -31,6 +33,7 @@ package struct ObservabilityPages: Sendable {
       let tasks = TaskMetrics.render(await usage())
       var body = PrometheusText.render(registry.families) + ProcessMetrics.render() + tasks
       if let conditions { body += ConditionMetrics.render(conditions()) }
+      body += StandbyMetrics.render(standbyAges())
       return Answer(status: .ok, contentType: PrometheusText.contentType, body: body)
     case "/live": return Answer(status: .ok, body: "ok\n")
     case "/ready": return await ready()

@@ -19,16 +19,12 @@ package struct StandbyPolicy: Hashable, Sendable {
   package static let lossWarning = "after a failover, writes since the last copy are lost"
 
   package func validate() throws(WarrenError) {
-    func require(_ value: Duration, in range: ClosedRange<Duration>, _ name: String) throws(WarrenError) {
-      if range.contains(value) { return }
-      throw WarrenError(
-        .invalidArgument,
-        "the standby's \(name) of \(DurationText.format(value)) is out of range; give a duration from "
-          + "\(DurationText.format(range.lowerBound)) to \(DurationText.format(range.upperBound))")
+    func require(_ value: Duration, in range: ClosedRange<Duration>, _ rule: String) throws(WarrenError) {
+      if !range.contains(value) { throw WarrenError(.invalidArgument, "a standby's \(rule); give such a duration") }
     }
-    try require(interval, in: .seconds(1)...(.seconds(7 * 24 * 3600)), "interval")
-    try require(maxLoss, in: .seconds(1)...(.seconds(365 * 24 * 3600)), "maximum loss")
-    try require(maxFreeze, in: .milliseconds(1)...(.seconds(600)), "maximum freeze")
+    try require(interval, in: .seconds(1)...(.seconds(168 * 3600)), "interval must be from 1s to 168h")
+    try require(maxLoss, in: .seconds(1)...(.seconds(8760 * 3600)), "maximum loss must be from 1s to 8760h")
+    try require(maxFreeze, in: .milliseconds(1)...(.seconds(600)), "maximum freeze must be from 1ms to 10m")
     if let node, !(1...253).contains(node.rawValue.utf8.count) {
       throw WarrenError(.invalidArgument, "the standby's node is not a node's name; see 'warren node list'")
     }

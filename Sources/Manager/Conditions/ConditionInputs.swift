@@ -9,4 +9,6 @@ struct ConditionInputs {
   var raft = RaftOverview.alone
   /// By condition id: when it began, as first computed. The store dates some only by their latest change.
   var onsets: [String: Timestamp] = [:]
+  /// Empty on a follower.
+  var replicas: [StandbyGroupID: ReplicaReport] = [:]
 }

@@ -9,6 +9,8 @@ package final class ConditionReader: Sendable {
   private let overview: @Sendable () -> RaftOverview
   /// Set by `AlertLoop` while this manager leads.
   let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
+  /// Filled by `StandbyLoops` while this manager leads.
+  let replicas = ReplicaMonitor()
 
   package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
     self.store = store
@@ -17,6 +19,8 @@ package final class ConditionReader: Sendable {
 
   package func conditions(in view: StoreView) -> [Condition] {
     Conditions.find(
-      ConditionInputs(view: view, now: store.now(), raft: overview(), onsets: onsets.withLockedValue { $0 }))
+      ConditionInputs(
+        view: view, now: store.now(), raft: overview(), onsets: onsets.withLockedValue { $0 },
+        replicas: replicas.reports(now: store.now())))
   }
 }

@@ -8,7 +8,7 @@ enum Conditions {
     [
       IngressConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
-      BackupConditions.find, failingReceivers, lostData,
+      BackupConditions.find, StandbyConditions.find, failingReceivers, lostData,
       AddressConditions.find,
     ]
   }

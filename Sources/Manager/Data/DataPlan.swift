@@ -42,6 +42,7 @@ package struct DataPlan: Sendable {
     let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
     try report.requireOneWriter()
     findings += report.findings(except: findings)
+    findings += try StandbyReview.apply(to: ids, in: &transaction)
     let warnings = findings.filter { $0.severity == .warning }
     return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
   }

@@ -17,6 +17,7 @@ package final class LeaderDuties: Service {
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
   private let backups = NIOLockedValueBox<BackupContext?>(nil)
+  private let imageProvider = NIOLockedValueBox<ImageProvider>({ _, _ in })
   package let activity = OperationActivity()
   package let conditionReader: ConditionReader
   package let alertSender: AlertSender
@@ -39,6 +40,7 @@ package final class LeaderDuties: Service {
   /// Gives operations their way to the nodes. Call it before `run`.
   package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
   package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
+  package func attach(images: @escaping ImageProvider) { imageProvider.withLockedValue { $0 = images } }
 
   /// Nil while this manager does not lead.
   package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
@@ -94,6 +96,9 @@ package final class LeaderDuties: Service {
     let context = OperationContext(
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity,
       backups: RestoreSources(sealer: sealer))
+    let standbys = StandbyLoops(
+      store: store, term: leadership.term, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
+      provideImage: imageProvider.withLockedValue { $0 }, logger: logger)
     let alerts = AlertLoop(
       store: store, term: leadership.term, reader: conditionReader, sender: alertSender,
       confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes },
@@ -103,6 +108,7 @@ package final class LeaderDuties: Service {
       group.addTask { try? await dispatcher.run() }
       group.addTask { try? await loops.run() }
       group.addTask { await members.run() }
+      group.addTask { await standbys.run() }
       group.addTask { await alerts.run() }
       group.addTask { await stacks.run() }
       group.addTask { await credentials.run() }

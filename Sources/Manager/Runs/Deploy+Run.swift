@@ -23,6 +23,7 @@ extension Deploy {
     var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
     plan.remakesPaths = deployed == nil
     var services = services
+    if let deployed { services[0].spec.standbys = deployed.spec.standbys }
     var relative = RelativePaths(plan: plan)
     if !services[0].relativeMounts.isEmpty { try relative.resolve(&services, in: &transaction) }
     _ = try resources.apply(to: &transaction, context)

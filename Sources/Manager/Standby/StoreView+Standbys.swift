@@ -11,6 +11,40 @@ extension StoreView {
   /// Sorted by id.
   package func volumes(of group: StandbyGroup) -> [ClusterVolume] { group.volumeIDs.compactMap(volume) }
 
+  var usesStandbys: Bool {
+    !standbyGroups.isEmpty || volumes.contains { $0.standby != nil || $0.declaredStandby != nil }
+      || services.contains { !$0.spec.standbys.isEmpty }
+  }
+
+  /// Whether the primary's data is out of reach, so that the standby may be the only copy.
+  func isStranded(_ group: StandbyGroup) -> Bool {
+    !isReady(group.primary) || volumes(of: group).contains { $0.hold == .lost }
+  }
+
+  /// - Throws: `failedPrecondition` while its standby may be all that is left of the volume.
+  package func requireNoLastCopy(of volume: ClusterVolume) throws(WarrenError) {
+    guard let group = standbyGroup(of: volume.id), let standby = group.standbyNode, isStranded(group) else { return }
+    guard node(standby) != nil else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the standby on node \(standby) may be the only copy of volume \(volume.name); nothing was changed; "
+        + "use it with 'warren volume failover \(volume.name)', "
+        + "or give it up with 'warren volume update \(volume.name) --no-standby --force'")
+  }
+
+  /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless that is forced.
+  package func standbyNotes(forRemovalOf node: NodeID, force: Bool) throws(WarrenError) -> [String] {
+    let groups = standbyGroups.filter { $0.move == nil && $0.standbyNode != nil }
+    let copied = groups.filter { $0.standbyNode == node }.flatMap(volumes(of:))
+    for volume in copied where !force { try requireNoLastCopy(of: volume) }
+    let own = groups.filter { $0.primary == node }.flatMap(volumes(of:)).map(\.name)
+    var notes = own.isEmpty ? [] : ["'warren volume failover' can bring these back: \(own.abridgedList)"]
+    if !copied.isEmpty {
+      notes.append("these have no standby until another node has a copy: \(copied.map(\.name).abridgedList)")
+    }
+    return notes
+  }
+
   /// The plans of the groups in which the node is the primary or the standby.
   /// - Parameter sent: supplies a key that cannot be opened now. A node deletes the replica of a plan that it loses.
   func standbyPlans(of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = []) -> [StandbyPlan] {

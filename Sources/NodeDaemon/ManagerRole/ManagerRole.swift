@@ -73,6 +73,7 @@ struct ManagerRole: NodeRole {
     parts.foundation = control.services + [managers, ClockGuard(log: log, now: { .now }, logger: logger)]
     parts.checks = [SelfCheck("store") { _ = try await log.readBarrier() }]
     parts.conditions = { control.duties.conditionReader.conditions(in: store.view) }
+    parts.standbyAges = { control.duties.conditionReader.standbyAges(in: store.view, now: .now) }
     if let standing = listening.standing {
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)
       parts.renewal = CertificateRenewal(membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
@@ -127,6 +128,7 @@ struct ManagerRole: NodeRole {
     api.conditionReader = control.duties.conditionReader
     api.alertSender = control.duties.alertSender
     control.duties.attach(to: api.copier)
+    control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })
     let backups = BackupContext(
       store: store, nodes: api.copier, sealer: SecretSealer(keys: membership.sealingKeys), node: configuration.nodeID,
       dataDirectory: configuration.dataDirectory, logger: logger

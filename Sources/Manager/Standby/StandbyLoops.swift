@@ -1,0 +1,113 @@
+package import ClusterModel
+import ClusterStore
+import Logging
+
+/// Gets a service's image onto a node that has no task of it.
+package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throws -> Void
+
+/// The leader's background work on standbys. The nodes copy the data by themselves.
+struct StandbyLoops: Sendable {
+  private static let interval = Duration.seconds(2)
+  /// An image may have been pruned, or its registry may be back.
+  private static let imageInterval = Duration.seconds(120)
+
+  let store: ClusterStore
+  let term: UInt64
+  let nodes: VolumeCopier
+  let sealer: SecretSealer
+  let monitor: ReplicaMonitor
+  let provideImage: ImageProvider
+  let logger: Logger
+  var clock: any Clock<Duration> = .continuous
+
+  private var groups: [StandbyGroup] { store.view.standbyGroups.filter { $0.move == nil } }
+
+  /// Until cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { await repeating { await align(silent: await poll()) } }
+      group.addTask { await provideImages() }
+      group.addTask {
+        await store.follow({ $0.changes.contains { $0.kind == .standbyGroup } }) { _ in monitor.track(groups) }
+      }
+    }
+    monitor.track([])
+  }
+
+  /// A cluster without standbys sets no timer.
+  private func repeating(_ work: () async -> Void) async {
+    let isOfInterest: @Sendable (StoreEvent) -> Bool = { $0.changes.contains(where: \.asksForStandby) }
+    while await store.until(isOfInterest, { $0.usesStandbys }) {
+      await work()
+      try? await clock.sleep(for: Self.interval)
+    }
+  }
+
+  /// - Returns: the nodes that did not answer.
+  private func poll() async -> Set<NodeID> {
+    let asked = Set(groups.flatMap { [$0.primary, $0.standbyNode] }.compactMap(\.self))
+    return await withTaskGroup(of: [NodeID].self) { group in
+      for node in asked where store.view.node(node)?.description.featureLevel ?? .base >= .availability {
+        group.addTask {
+          let stopwatch = Stopwatch(clock)
+          let statuses = try? await withDeadline(.seconds(3), clock: clock) {
+            try await nodes.operations(on: node, for: "").replicas?.listReplicas()
+          }
+          guard let statuses else { return [node] }
+          monitor.record(statuses, from: node, asked: stopwatch)
+          return []
+        }
+      }
+      return await group.reduce(into: []) { $0.formUnion($1) }
+    }
+  }
+
+  private func align(silent: Set<NodeID>) async {
+    do {
+      try await store.update(in: term) {
+        try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
+      }
+    } catch {
+      if !Task.isCancelled { logger.warning("standby.planning-postponed", metadata: ["reason": "\(error)"]) }
+    }
+  }
+
+  /// A loaded image may exist only on the primary, and a pull would delay the failover.
+  private func provideImages() async {
+    var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
+    await repeating {
+      let view = store.view
+      let ties = StandbyTies(view)
+      checked = checked.filter { $0.value.since.elapsed < Self.imageInterval }
+      for group in view.standbyGroups where group.move == nil {
+        guard let node = group.standbyNode, nodes.isConnected(node) else { continue }
+        let services = StandbyPlacement(view.volumes(of: group), ties: ties).services
+        let inputs =
+          services.map { "\(node) \($0.spec.task.container.image(pinnedTo: $0.imageDigests[$0.revision] ?? ""))" }
+          + view.images.filter { !$0.nodes.contains(node) }.flatMap(\.digests).sorted()
+          + view.nodes.map(\.id).filter(nodes.isConnected).map(\.rawValue).sorted()
+        if checked[group.id]?.inputs == inputs { continue }
+        var problem = ""
+        for service in services {
+          do {
+            try await withDeadline(.seconds(3600), clock: clock) { try await provideImage(service, node) }
+          } catch {
+            problem = "\(service.spec.task.container.image): \(error)"
+          }
+        }
+        monitor.record(imageProblem: problem, of: group.id)
+        checked[group.id] = (inputs, Stopwatch(clock))
+      }
+    }
+  }
+}
+
+extension StoreChange {
+  fileprivate var asksForStandby: Bool {
+    switch self {
+    case .volume(_, let new): new?.standby != nil
+    case .service(_, let new): new?.spec.standbys.isEmpty == false
+    default: false
+    }
+  }
+}

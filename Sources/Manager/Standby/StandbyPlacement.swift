@@ -1,0 +1,169 @@
+import ClusterModel
+import ClusterStore
+
+/// Where tied data may have its standby, and what would keep it from failing over. Pure.
+struct StandbyPlacement {
+  /// Sorted by name. Some may have no data yet.
+  let records: [ClusterVolume]
+  let users: [StandbyTies.User]
+  /// Each once.
+  let services: [ClusterService]
+  private let view: StoreView
+
+  init(_ records: [ClusterVolume], in view: StoreView) { self.init(records, ties: StandbyTies(view)) }
+
+  init(_ start: [ClusterVolume], user: StandbyTies.User? = nil, ties: StandbyTies) {
+    let closure = ties.closure(of: start, user: user)
+    var seen: Set<ServiceID> = []
+    records = closure.records
+    users = closure.users
+    services = closure.users.map(\.service).filter { seen.insert($0.id).inserted }
+    view = ties.view
+  }
+
+  /// Nil until the data is first used.
+  var primary: NodeID? { records.lazy.compactMap(\.nodeID).first }
+  /// What the user asked for.
+  var policy: StandbyPolicy? { StandbyPolicy.strictest(of: records.compactMap(\.standby)) }
+  private var workers: [ClusterNode] { view.nodes.filter { $0.roles.contains(.worker) }.sorted { $0.id < $1.id } }
+
+  /// Why the node cannot take the data and its services now.
+  func obstacle(on id: NodeID) -> String? { lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes }
+
+  /// The same, but a node that is down or draining is expected back.
+  func lastingObstacle(on id: NodeID) -> String? {
+    guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
+    if id == primary { return "node \(id) has the data itself" }
+    if let obstacle = node.obstacleToStandbys { return obstacle }
+    let paths = Set(records.filter(\.isPath).map(\.id))
+    for user in users {
+      // A deploy has added this for a relative path, and it follows the data.
+      let own = user.uses.contains { paths.contains($0.record.id) } ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
+      let broken = user.service.spec.task.placement.constraints.first {
+        $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
+      }
+      if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
+    }
+    return nil
+  }
+
+  /// What the services would wait for on that node, because other tasks hold it.
+  func shortage(on node: ClusterNode) -> String? {
+    let own = Set(services.map(\.id))
+    let others = view.tasks(onNode: node.id).filter {
+      !own.contains($0.serviceID) && $0.run == nil && $0.desiredState == .running && !$0.status.state.isTerminal
+    }
+    let ports = PortIndex(services.flatMap(\.spec.task.ports).filter { !$0.isMesh })
+    for task in others {
+      guard let port = task.spec.ports.compactMap(ports.conflict).first else { continue }
+      return "\(task.serviceName) has host port \(port.hostPort) on node \(node.id)"
+    }
+    let needed = (users.map(\.service.spec.task) + others.map(\.spec)).map(\.reservations).reduce(Resources(), +)
+    let total = node.description.resources
+    let isShort = [\Resources.memoryBytes, \.nanoCPUs].contains {
+      total[keyPath: $0] > 0 && needed[keyPath: $0] > total[keyPath: $0]
+    }
+    return isShort ? "node \(node.id) has too little memory or CPU for the reservations" : nil
+  }
+
+  /// The best node for a new standby.
+  func bestNode(for policy: StandbyPolicy) -> NodeID? {
+    let architecture = primary.flatMap(view.node)?.description.architecture
+    func rank(_ node: ClusterNode) -> [Int] {
+      let drawbacks = [
+        node.description.architecture != architecture, shortage(on: node) != nil,
+        policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
+      ]
+      return drawbacks.map { $0 ? 1 : 0 } + [view.standbyGroups.count { $0.standbyNode == node.id }]
+    }
+    return workers.filter { obstacle(on: $0.id) == nil }.min { rank($0).lexicographicallyPrecedes(rank($1)) }?.id
+  }
+
+  /// The node that the policy names, unless the data has gone there since, or it has left the cluster.
+  func namedNode(by policy: StandbyPolicy) -> NodeID? {
+    policy.node.flatMap { $0 != primary && view.node($0) != nil ? $0 : nil }
+  }
+
+  /// Why no node can take the standby.
+  /// - Parameter isLasting: nodes that are down or draining count as fit.
+  func lackOfNode(for policy: StandbyPolicy, isLasting: Bool) -> String? {
+    if let obstacle = primary.flatMap(view.node)?.obstacleToStandbys { return obstacle }
+    let check = { (node: NodeID) in isLasting ? lastingObstacle(on: node) : obstacle(on: node) }
+    if let named = namedNode(by: policy), let obstacle = check(named) { return obstacle }
+    let others = workers.map(\.id).filter { $0 != primary }
+    let reasons = others.compactMap(check)
+    if others.count - reasons.count >= (primary == nil ? 2 : 1) { return nil }
+    return reasons.isEmpty ? "the cluster has no second worker" : reasons.prefix(3).joined(separator: ", ")
+  }
+
+  /// What keeps a service on the primary, because it cannot come along.
+  var tie: String? {
+    for user in users {
+      let spec = user.service.spec
+      if spec.mode == .global { return "the global service \(spec.name) has its own data on each node" }
+      for mount in spec.task.container.mounts {
+        let used = user.uses.filter { $0.target == mount.target }.map(\.record)
+        if used.contains(where: { $0.obstacleToStandby == nil || $0.options.isShared }) { continue }
+        guard let name = mount.dataPath ?? used.first?.name else { continue }
+        if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
+        // A path that every node has gets no record, and one that several have does not pin.
+        if used.count == 1 { return "\(spec.name) also reads \(name), which only its node has" }
+      }
+    }
+    return nil
+  }
+
+  /// Why `auto` is refused, with what it needs.
+  var obstacleToAuto: String? {
+    if let service = services.first(where: { usesHostNetwork($0.spec.task) }) {
+      return "\(service.spec.name) uses the host's network, where it cannot be fenced; publish its ports instead"
+    }
+    if let tie { return "\(tie); keep all of its data in volumes or relative paths, in a replicated service" }
+    let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
+    guard let home = homes.first, !homes.contains(where: view.quorumSurvives) else { return nil }
+    return "it needs a quorum of managers that survives node \(home); "
+      + "run three managers, or keep the data on a node that is no manager"
+  }
+
+  /// A task of an earlier revision, or a one-off command, that no fence would stop.
+  var unfencedTask: String? {
+    view.tasks(using: records).first { usesHostNetwork($0.spec) }
+      .map { "\($0.displayName) still runs on the host's network" }
+  }
+
+  private func usesHostNetwork(_ task: TaskSpec) -> Bool {
+    // The limit ends a cycle.
+    sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8).contains { $0.network == .host }
+  }
+}
+
+extension StandbyPolicy {
+  /// One policy for volumes that fail over together.
+  static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
+    guard var merged = policies.first(where: { $0.failover == .auto }) ?? policies.first else { return nil }
+    for policy in policies {
+      merged.node = merged.node ?? policy.node
+      merged.interval = min(merged.interval, policy.interval)
+      // The copy of the group needs the time of its slowest member.
+      merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
+      if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }
+    }
+    return merged
+  }
+}
+
+extension ClusterNode {
+  /// Why it can be neither side of a standby.
+  var obstacleToStandbys: String? {
+    if !roles.contains(.worker) { return "node \(id) runs no containers" }
+    if description.featureLevel < .availability { return "node \(id) has a version of Warren without standbys" }
+    return blocks.isEmpty ? "node \(id) is outside the cluster network" : nil
+  }
+}
+
+extension StoreView {
+  /// By membership. A manager that is down for now is a condition of its own.
+  func quorumSurvives(_ id: NodeID) -> Bool {
+    node(id)?.holdsLog != true || nodes.count(where: \.holdsLog) >= 3
+  }
+}

@@ -1,0 +1,93 @@
+package import ClusterModel
+package import ClusterStore
+import WarrenAPI
+package import WarrenProto
+
+extension StoreTransaction {
+  /// Gives each volume what its services declare, if that has changed. Until then `volume update` holds.
+  mutating func adoptDeclaredStandbys() throws {
+    var declared: [VolumeID: [StandbyPolicy]] = [:]
+    for user in StandbyTies(view).users {
+      for use in user.uses where use.record.obstacleToStandby == nil {
+        let policy = user.service.spec.standbys[use.target.normalisedPath]
+        declared[use.record.id, default: []] += policy.map { [$0] } ?? []
+      }
+    }
+    for (id, policies) in declared {
+      let policy = StandbyPolicy.strictest(of: policies)
+      guard var volume = view.volume(id), volume.declaredStandby != policy else { continue }
+      // The stack that declared it may be down, while another service has the volume.
+      let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
+      if policy == nil, stacks.contains(where: { view.services(ofStack: $0).allSatisfy(\.deleting) }) { continue }
+      volume.declaredStandby = policy
+      volume.standby = policy
+      try put(volume)
+    }
+  }
+
+  /// Sets the policy of the volume, and of those that fail over with it.
+  /// - Parameter change: absent fields keep their values.
+  package mutating func setStandby(
+    _ change: Warren_V1_StandbyPolicy, of name: String, sealer: SecretSealer, now: Timestamp
+  ) throws -> [Finding] {
+    let volume = view.outermost(try view.findVolume(name))
+    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    try requireNoFailover(of: volume)
+    func refusal(_ reason: String) -> WarrenError {
+      WarrenError(.failedPrecondition, "volume \(volume.name) cannot have that standby; \(reason)")
+    }
+    if let obstacle = volume.obstacleToStandby { throw refusal(obstacle) }
+    let placement = StandbyPlacement([volume], in: view)
+    let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
+    try policy.validate()
+    if change.hasNodeID, let obstacle = policy.node.flatMap(placement.obstacle) {
+      throw refusal("\(obstacle); choose another node")
+    }
+    let needsPrimary =
+      placement.policy == nil || policy.node != placement.policy?.node
+      || policy.failover == .auto && placement.policy?.failover != .auto
+    if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
+      throw refusal("its node \(node) is down; bring that back first")
+    }
+    if change.failover == .auto, let obstacle = placement.obstacleToAuto {
+      throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot fail over automatically; \(obstacle)")
+    }
+    if needsPrimary, let lack = placement.lackOfNode(for: policy, isLasting: true) {
+      throw refusal("\(lack); change that or add a node, then try again")
+    }
+    for var record in placement.records where record.id == volume.id || record.standby != nil {
+      record.standby = policy
+      try put(record)
+    }
+    try StandbyPlanner(now: now, newKey: sealer.newStandbyKey).align(&self)
+    return StandbyReview.warnings(about: policy, placement, in: view).map { volume.finding(.standby, $0) }
+  }
+
+  /// Ends the standby of the volume, and of those that fail over with it.
+  package mutating func removeStandby(of name: String, force: Bool) throws -> [Finding] {
+    let volume = view.outermost(try view.findVolume(name))
+    try requireNoFailover(of: volume)
+    if !force { try view.requireNoLastCopy(of: volume) }
+    let group = view.standbyGroup(of: volume.id)
+    let tied = Set(StandbyPlacement([volume], in: view).records.map(\.id) + [volume.id] + (group?.volumeIDs ?? []))
+    var texts: [String] = []
+    for var record in view.volumes where record.standby != nil && tied.contains(view.outermost(record).id) {
+      record.standby = nil
+      try put(record)
+      if record.declaredStandby != nil { texts = ["a Compose file still asks for this standby; remove it there too"] }
+    }
+    if let group {
+      try remove(group)
+      let others = view.volumes(of: group).filter { $0.id != volume.id }.map(\.name)
+      if !others.isEmpty { texts.append("this also ends the standby of \(others.abridgedList)") }
+    }
+    return texts.map { volume.finding(.standby, $0) }
+  }
+
+  private func requireNoFailover(of volume: ClusterVolume) throws(WarrenError) {
+    try volume.requireUnlocked()
+    guard view.standbyGroup(of: volume.id)?.promotion != nil else { return }
+    throw WarrenError(
+      .failedPrecondition, "volume \(volume.name) is failing over; nothing was changed; try again afterwards")
+  }
+}

@@ -1,0 +1,61 @@
+package import ClusterModel
+import ClusterStore
+package import GRPCCore
+import Manager
+import OCI
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func updateVolume(
+    request: Warren_V1_UpdateVolumeRequest, context: ServerContext
+  ) async throws -> Warren_V1_UpdateVolumeResponse {
+    if request.hasStandby, request.removeStandby {
+      throw WarrenError(.invalidArgument, "the request both sets and removes a standby; give one of the two")
+    }
+    let backup = request.backup.method == .unspecified ? nil : try BackupPolicy(wire: request.backup)
+    let (id, findings) = try await store.update { transaction -> (VolumeID, [Finding]) in
+      let id = try transaction.view.findVolume(request.id).id
+      if request.hasBackup { _ = try transaction.setBackupPolicy(backup, of: request.id) }
+      if request.removeStandby { return (id, try transaction.removeStandby(of: request.id, force: request.force)) }
+      guard request.hasStandby else { return (id, []) }
+      var change = request.standby
+      if !change.nodeID.isEmpty { change.nodeID = try transaction.view.findNode(change.nodeID).id.rawValue }
+      return (id, try transaction.setStandby(change, of: request.id, sealer: sealer, now: store.now()))
+    }
+    return try .with {
+      $0.volume = try answer(id)
+      $0.findings = findings.map(\.wire)
+    }
+  }
+
+  /// Copies or pulls the service's image to a standby's node, unless that has it.
+  package func provideImage(of service: ClusterService, on node: NodeID) async throws {
+    let view = store.view
+    let container = service.spec.task.container
+    let name = try ImageReference(container.image).description
+    let digest = service.imageDigests[service.revision] ?? ""
+    let record = view.images[Identifier(name)]
+    let target = try operations(on: node, for: "the image's destination")
+    let isPresent = try await target.listImages().contains {
+      digest.isEmpty ? record?.matches($0) ?? ($0.reference == name) : $0.digest == digest
+    }
+    if isPresent { return }
+    // The node would remove it again to make room.
+    if view.node(node)?.diskPressure.isEmpty == false {
+      throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
+    }
+    if digest.isEmpty, try await imageCopy(of: name, to: node, in: view).run(to: target, onStart: { _ in }) {
+      if let record { try await store.update { try $0.noteCopy(of: record, to: node) } }
+      return
+    }
+    if digest.isEmpty, record != nil || container.options.pullPolicy == .never {
+      throw WarrenError(.notFound, "no connected node has it; run: warren image load FILE --node \(node)")
+    }
+    // Until a task has resolved the tag, it is not known which image to pull.
+    if digest.isEmpty, !container.image.contains("@") { return }
+    let login = try view.registryLogin(for: name).flatMap { try sealer.open($0.currentValue, in: view).login }
+    for try await _ in try await target.pullImage(container.image(pinnedTo: digest), login: login) {}
+  }
+}
