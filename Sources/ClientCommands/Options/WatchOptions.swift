@@ -13,9 +13,9 @@ struct WatchOptions: ParsableArguments {
     try await show(after: client.changes(kinds: kinds), render)
   }
 
-  /// The same for what no event tells of: it is looked at once a second.
-  func poll(_ render: () async throws -> String) async throws {
-    try await show(after: AsyncStream { try? await Task.sleep(for: .seconds(1)) }, render)
+  /// The same for what no event tells of: it is looked at at each interval.
+  func poll(every interval: Duration = .seconds(1), _ render: () async throws -> String) async throws {
+    try await show(after: AsyncStream { try? await Task.sleep(for: interval) }, render)
   }
 
   private func show(after wakeUps: @autoclosure () -> AsyncStream<Void>, _ render: () async throws -> String) async throws {

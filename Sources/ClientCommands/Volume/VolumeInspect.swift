@@ -21,6 +21,7 @@ struct VolumeInspect: AsyncParsableCommand {
       ("Last users", row.lastUsers), ("Path", volume.path), ("Origin", row.origin), ("Size", row.size),
       ("Note", row.note),
     ]
-    try format.print(volume, id: volume.id, text: try Details.text(volume, head: head))
+    let text = try Details.text(volume, head: head + volume.standbyStatus.details)
+    try format.print(volume, id: volume.id, text: text)
   }
 }

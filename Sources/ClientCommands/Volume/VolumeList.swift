@@ -16,13 +16,17 @@ struct VolumeList: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      try await watching.show(client, kinds: [.volume, .service]) {
+      func render() async throws -> String {
         if deleted { return try await trash(client) }
         let list = try await client.allVolumes(askNodes: true, sizes: !format.quiet, paths: true, options.callOptions)
         for note in list.notes { Terminal.note("note: \(note)") }
         return try Output.render(
           list.volumes, rows: list.volumes.map(VolumeRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
       }
+      // No event tells that a standby gets older.
+      let watched = watching.watch ? try await client.allVolumes(paths: true, options.callOptions).volumes : []
+      if watched.contains(where: \.hasStandbyStatus) { return try await watching.poll(every: .seconds(5), render) }
+      try await watching.show(client, kinds: [.volume, .service], render: render)
     }
   }
 

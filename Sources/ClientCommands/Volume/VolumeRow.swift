@@ -1,10 +1,11 @@
 import ClusterModel
 import CommandKit
+import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
 struct VolumeRow: ListDisplayable {
-  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "BACKUP", "NOTE"]
+  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "BACKUP", "STANDBY", "NOTE"]
   static let emptyText = "No volumes found"
 
   let volume: Warren_V1_Volume
@@ -16,7 +17,8 @@ struct VolumeRow: ListDisplayable {
     let services = volume.services.count > 5 ? "\(volume.services.count) services" : volume.services.joined(separator: ",")
     let age = volume.unknown ? "" : TimeText.age(of: volume.meta.createdAt)
     let backup = TimeText.age(of: volume.lastBackupAt)
-    return [volume.name, volume.nodeID, services, size, volume.id, age, backup].map { $0.isEmpty ? "-" : $0 } + [note]
+    let cells = [volume.name, volume.nodeID, services, size, volume.id, age, backup, volume.standbyStatus.cell]
+    return cells.map { $0.isEmpty ? "-" : $0 } + [note]
   }
 
   var note: String {
@@ -24,6 +26,11 @@ struct VolumeRow: ListDisplayable {
     if volume.hold == .lost { return "was on a lost machine; see: warren backup restore --lost" }
     if volume.missing { return "its data is missing on its node" + (pathNote.map { "; \($0)" } ?? "") }
     if volume.hasTransfer { return "being \(volume.transfer.action)" }
+    if volume.hasSuperseded {
+      let since = TimeText.rfc3339(.init(seconds: volume.superseded.dataTime.seconds))
+      return "superseded data of \(volume.superseded.volumeName), with its writes after \(since)"
+    }
+    if let standby = volume.standbyStatus.note { return standby + (pathNote.map { "; \($0)" } ?? "") }
     if let pathNote { return pathNote }
     if volume.hasOwner { return "anonymous, \(volume.owner.target)" + (volume.owner.superseded || volume.owner.renewed ? "; replaced" : "") }
     return ["type", "device"].compactMap { volume.options[$0] }.joined(separator: " ")

@@ -6,10 +6,12 @@ import WarrenProto
 
 struct VolumeUpdate: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "update", abstract: "Change how a volume or a path is backed up.",
+    commandName: "update", abstract: "Change the backups or the standby of a volume or a path.",
     discussion: example(
       "warren volume update cache --no-backup", "warren volume update edge-1:/srv/photos --backup-live",
-      note: "This overrides x-warren in Compose files, until --backup-default. No task is restarted."))
+      "warren volume update pgdata --standby --every 30s --failover auto",
+      note: "This overrides x-warren in Compose files: for backups until --backup-default, and for a standby until its "
+        + "settings in the file change. No task is restarted."))
 
   @Argument(help: "Name, id or path.", completion: .volumeNames) var name: String
   @Flag(help: "Back it up from a point-in-time copy.") var backup = false
@@ -18,12 +20,20 @@ struct VolumeUpdate: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Back up the output of this shell command in place of its files.", valueName: "command"))
   var backupCommand: String?
   @Flag(help: "Follow the Compose file, or the default.") var backupDefault = false
+  @OptionGroup var standby: StandbyOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
+  private var backupFlags: Int {
+    [backup, noBackup, backupLive, backupCommand != nil, backupDefault].count(where: \.self)
+  }
+
   func validate() throws {
-    if [backup, noBackup, backupLive, backupCommand != nil, backupDefault].count(where: \.self) == 1 { return }
-    throw ValidationError("give one of --backup, --no-backup, --backup-live, --backup-command and --backup-default")
+    let advice = "give one of --backup, --no-backup, --backup-live, --backup-command and --backup-default"
+    if backupFlags > 1 { throw ValidationError(advice) }
+    if backupFlags == 0, !standby.isWanted, !standby.noStandby {
+      throw ValidationError("\(advice), or --standby or --no-standby")
+    }
   }
 
   func run() async throws {
@@ -31,11 +41,22 @@ struct VolumeUpdate: AsyncParsableCommand {
     let policy = backupCommand.map(BackupPolicy.init(shellCommand:)) ?? BackupPolicy(method)
     let request = Warren_V1_UpdateVolumeRequest.with {
       $0.id = name
-      $0.backup = backupDefault ? .init() : policy.wire
+      if backupFlags > 0 { $0.backup = backupDefault ? .init() : policy.wire }
+      standby.fill(&$0)
     }
-    let volume = try await options.withClient { client in
-      try await client.call(needing: .safeguards) { try await $0.updateVolume(request, options: options.callOptions) }
-    }.volume
-    try format.print(volume, id: volume.id, text: "✓ Volume updated: \(volume.name)\n")
+    let response = try await options.withClient { client in
+      // An older leader would ignore the standby, and report success.
+      if standby.isWanted {
+        let nodes = try await client.allNodes(options.callOptions).map(ClusterNode.init(wire:))
+        try FeatureLevel.availability.require(ofManagersAmong: nodes)
+      }
+      return try await client.call(needing: .safeguards) {
+        try await $0.updateVolume(request, options: options.callOptions)
+      }
+    }
+    for finding in try [Finding](wire: response.findings) { finding.printNote() }
+    let volume = response.volume
+    let details = standby.isWanted ? volume.standbyStatus.details.map { "  \($0): \($1)\n" }.joined() : ""
+    try format.print(volume, id: volume.id, text: "✓ Volume updated: \(volume.name)\n\(details)")
   }
 }

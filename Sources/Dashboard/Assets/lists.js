@@ -1,7 +1,9 @@
 // Volumes, secrets and events.
 import { h } from './dom.js';
 import { state, word } from './state.js';
-import { age, badge, bytes, clock, empty, filter, heading, matches, notice, serviceLinks, table } from './widgets.js';
+import {
+  age, badge, bytes, clock, empty, filter, heading, matches, notice, serviceLinks, span, table,
+} from './widgets.js';
 
 const mostRows = 300;
 
@@ -16,18 +18,33 @@ function list(title, notes, columns, rows, whenEmpty) {
 function volumeStatus(volume) {
   if (volume.missing) return ['bad', 'data is missing'];
   if (volume.unknown) return ['warn', 'unknown to the cluster'];
+  if (volume.superseded) return ['idle', 'superseded by a failover'];
   if (volume.transfer) return ['busy', `being ${volume.transfer.action}`];
   return volume.services ? ['good', 'in use'] : ['idle', 'unused'];
 }
 
+function standby(status) {
+  if (!status) return '–';
+  const tone = { ok: status.failoverObstacle ? 'warn' : 'good', pending: 'busy', promoting: 'busy' }[status.state];
+  const parts = [status.nodeId, status.age && `${span(parseFloat(status.age))} old`];
+  if (!status.age || !['ok', 'old'].includes(status.state)) parts.push(status.state);
+  const reason = status.reason ?? status.failoverObstacle;
+  return h('div', { title: 'After a failover, writes since the last copy are lost.' },
+    badge([tone ?? 'warn', parts.filter(Boolean).join(', ')]), reason && h('div', null, h('small', null, reason)));
+}
+
 export function volumes() {
   const answer = state.view.volumes;
-  const rows = (answer?.volumes ?? []).filter((volume) => matches(volume.name, volume.nodeId, volume.services)).map((volume) => [
+  const copied = state.view.standbys?.volumes ?? [];
+  const statuses = new Map(copied.map((volume) => [volume.id, volume.standbyStatus]));
+  const all = [...answer?.volumes ?? [], ...copied.filter((volume) => volume.path)];
+  const rows = all.filter((volume) => matches(volume.name, volume.nodeId, volume.services)).map((volume) => [
     volume.name, badge(volumeStatus(volume)), volume.nodeId ?? '–', serviceLinks(volume.services),
-    volume.sizeBytes ? bytes(volume.sizeBytes) : '–', age(volume.lastBackupAt), age(volume.meta?.createdAt),
+    volume.sizeBytes ? bytes(volume.sizeBytes) : '–', age(volume.lastBackupAt), standby(statuses.get(volume.id)),
+    age(volume.meta?.createdAt),
   ]);
-  const columns = ['Name', 'State', 'Node', 'Services', 'Size', 'Last backup', 'Created'];
-  return list('Volumes', [state.failures.volumes, ...answer?.notes ?? []], columns, rows,
+  const columns = ['Name', 'State', 'Node', 'Services', 'Size', 'Last backup', 'Standby', 'Created'];
+  return list('Volumes', [state.failures.volumes ?? state.failures.standbys, ...answer?.notes ?? []], columns, rows,
     answer ? empty('No volumes yet. One is made when a service first mounts it:', 'warren service create db --image IMAGE --mount data:/data') : empty('Loading…'));
 }
 

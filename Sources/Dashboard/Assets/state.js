@@ -46,6 +46,7 @@ const handlers = {
   },
   peers: (peers) => setView({ peers }),
   volumes: (volumes) => setView({ volumes }),
+  standbys: (standbys) => setView({ standbys }),
   service: (detail) => setView({ detail }),
   event: (event) => append('events', event),
   // Without terminal escape sequences.

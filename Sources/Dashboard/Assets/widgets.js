@@ -15,12 +15,12 @@ export const percent = (value) => (value === undefined ? '–' : `${value.toFixe
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 export const clock = (time) => new Date(time).toLocaleTimeString([], { hourCycle: 'h23' });
 
-export function age(time) {
-  if (!time) return '–';
-  const seconds = Math.max(0, (Date.now() - Date.parse(time)) / 1000);
+export function span(seconds) {
   const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([length]) => seconds >= length) ?? [1, 's'];
-  return `${Math.floor(seconds / size)} ${unit} ago`;
+  return `${Math.floor(seconds / size)} ${unit}`;
 }
+
+export const age = (time) => (time ? `${span(Math.max(0, (Date.now() - Date.parse(time)) / 1000))} ago` : '–');
 
 export const path = (...parts) => `#/${parts.map(encodeURIComponent).join('/')}`;
 export const link = (view, name, text = name) => h('a', { href: path(view, name) }, text);

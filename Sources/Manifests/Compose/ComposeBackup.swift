@@ -4,11 +4,12 @@ import ClusterModel
 enum ComposeBackup {
   static let key = "backup"
 
-  /// Of a mount or a volume, whose `x-warren` has no other keys.
+  /// Of a mount or a volume. It also refuses the unknown keys of their `x-warren`.
   static func policy(of owner: DocumentValue) throws -> BackupPolicy? {
     guard owner.isMapping, let fields = try owner.entriesByKey()["x-warren"]?.value.fields() else { return nil }
-    if let other = fields.first(where: { $0.key != key }) { throw DocumentError.unknown(other, [key]) }
-    return try fields.first.map { try policy($0.value) }
+    let known = [key, ComposeStandby.key]
+    if let other = fields.first(where: { !known.contains($0.key) }) { throw DocumentError.unknown(other, known) }
+    return try fields.first { $0.key == key }.map { try policy($0.value) }
   }
 
   static func policy(_ value: DocumentValue) throws -> BackupPolicy {

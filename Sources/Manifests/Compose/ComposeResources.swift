@@ -54,6 +54,10 @@ final class ComposeResources {
     try section(of: .volume)[key].flatMap { try ComposeBackup.policy(of: $0.value) }
   }
 
+  func standby(ofVolume key: String) throws -> DocumentValue? {
+    try section(of: .volume)[key].flatMap { try ComposeStandby.value(of: $0.value) }
+  }
+
   private func section(of kind: ExternalObject.Kind) throws -> [String: DocumentValue.Entry] {
     if let section = sections[kind] { return section }
     let section = try root.field("\(kind)s")?.entriesByKey() ?? [:]

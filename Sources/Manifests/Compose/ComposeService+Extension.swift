@@ -8,6 +8,9 @@ extension ComposeService {
   /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
   mutating func readExtension(of service: DocumentValue) throws {
     guard let entries = try service.entries().first(where: { $0.key == "x-warren" })?.value.fields() else { return }
+    if let standby = entries.first(where: { $0.key == ComposeStandby.key }) {
+      throw DocumentError(standby.keyPlace, "a standby belongs to data; set it in x-warren of a volume or a mount")
+    }
     let key = { (name: String) in name.replacing("-", with: "_") }
     let known = Self.extensionFields.map { key($0.name) } + [ComposeBackup.key]
     if let other = entries.first(where: { !known.contains(key($0.key)) }) { throw DocumentError.unknown(other, known) }

@@ -59,6 +59,7 @@ struct ComposeService {
     }
     try readExtension(of: entry.value)
     try readBackups(of: entry.value)
+    for volume in volumes { spec.standbys[volume.mount.target] = volume.standby }
     if let platform = try entry.value.field("platform")?.text(), platform.hasPrefix("linux/") {
       build?.arguments.append("--platform=\(platform)")
     }

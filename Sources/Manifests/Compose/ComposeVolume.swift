@@ -8,6 +8,7 @@ struct ComposeVolume {
   /// The source as it is written, if it begins with `~/`.
   private(set) var homePath: String?
   private(set) var backup: BackupPolicy?
+  private(set) var standby: StandbyPolicy?
 
   /// SELinux labels, and hints for Docker Desktop's file sharing.
   private static let mootOptions = ["z", "Z", "cached", "delegated", "consistent", ""]
@@ -17,11 +18,13 @@ struct ComposeVolume {
   init(_ value: DocumentValue, _ resources: ComposeResources) throws {
     try value.isMapping ? readLong(value, resources.reading) : readShort(value)
     backup = try ComposeBackup.policy(of: value)
+    var declared = try ComposeStandby.value(of: value)
     if mount.target.hasPrefix("/") { mount.target = resources.reading.reader.absolute(mount.target) }
     switch mount.kind {
     case .volume:
       mount.propagation = ""
       backup = try backup ?? resources.backup(ofVolume: mount.source)
+      declared = try declared ?? resources.standby(ofVolume: mount.source)
       if !mount.source.isEmpty { mount.source = try resources.name(of: .volume, mount.source, at: value.place) }
     case .bind:
       if mount.source.isEmpty { throw value.error("the bind mount at \(mount.target) has no source; give one, or set the variable in it") }
@@ -32,6 +35,10 @@ struct ComposeVolume {
       let isSystem = ["/run/", "/var/run/", "/dev/", "/sys/", "/proc/"].contains { "\(mount.source)/".hasPrefix($0) }
       if isSystem || mount.source.hasSuffix(".sock") { mount.createsSource = false }
     case .tmpfs: mount.source = ""
+    }
+    standby = try declared.flatMap(ComposeStandby.policy)
+    if let declared, standby != nil, mount.kind != .volume, !isLocal {
+      throw declared.error("the mount at \(mount.target) cannot have a standby; use a volume or a relative path")
     }
   }
 

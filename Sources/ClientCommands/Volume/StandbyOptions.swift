@@ -1,0 +1,57 @@
+import ArgumentParser
+import ClusterModel
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// The flags of `volume update` for a standby. A setting that is not given keeps its value.
+struct StandbyOptions: ParsableArguments {
+  enum Failover: String, ExpressibleByArgument, CaseIterable { case manual, auto }
+
+  @Flag(help: ArgumentHelp("Keep a copy on another node; \(StandbyPolicy.lossWarning).")) var standby = false
+  @Option(
+    help: ArgumentHelp("The node for the copy (default, or '': one where its services may run).", valueName: "node"))
+  var standbyNode: String?
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("How often changes are copied (default: 1m).", valueName: "duration"),
+    transform: DurationText.parse)
+  var every: Duration?
+  @Option(help: ArgumentHelp("With auto, the standby takes over unattended (default: manual).", valueName: "mode"))
+  var failover: Failover?
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("An older standby never takes over unattended (default: 15m).", valueName: "duration"),
+    transform: DurationText.parse)
+  var maxLoss: Duration?
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("How long a copy may freeze the writers (default: 5s).", valueName: "duration"),
+    transform: DurationText.parse)
+  var maxFreeze: Duration?
+  @Flag(help: "End the standby. Its copy goes to the trash.") var noStandby = false
+  @Flag(help: "With --no-standby: also while the volume's node is down.") var force = false
+
+  /// Any of its settings implies `--standby`.
+  var isWanted: Bool {
+    standby || standbyNode != nil || failover != nil || [every, maxLoss, maxFreeze].contains { $0 != nil }
+  }
+
+  func validate() throws {
+    if noStandby, isWanted { throw ValidationError("--no-standby cannot be combined with --standby or its settings") }
+    if force, !noStandby { throw ValidationError("--force needs --no-standby") }
+  }
+
+  func fill(_ request: inout Warren_V1_UpdateVolumeRequest) {
+    request.removeStandby = noStandby
+    request.force = force
+    guard isWanted else { return }
+    request.standby = .with {
+      if let standbyNode { $0.nodeID = standbyNode }
+      if let every { $0.interval = every.wire }
+      if let failover { $0.failover = failover == .auto ? .auto : .manual }
+      if let maxLoss { $0.maxLoss = maxLoss.wire }
+      if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
+    }
+  }
+}
