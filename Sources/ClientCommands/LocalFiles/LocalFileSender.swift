@@ -64,6 +64,8 @@ struct LocalFileSender {
       Self.warn("\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
     }
     if copy.roots.isEmpty { return [] }
+    // After a failover the local files are the outdated data, not changes to it.
+    if copy.volume.labels["io.warren.path.promoted"] != nil, copy.forcedParts.isEmpty { return [] }
     do {
       let snapshot = try LocalSnapshot(copy)
       var sync = snapshot.sync

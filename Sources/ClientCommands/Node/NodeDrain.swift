@@ -72,7 +72,7 @@ struct NodeDrain: AsyncParsableCommand {
       if finding.kind == .moved, let node = finding.node {
         let isText = format.output == .table && !format.quiet
         Terminal.write("✓ Volume moved to \(node): \(finding.object.name)\n", to: isText ? .output : .error)
-      } else if finding.severity == .warning {
+      } else if finding.kind != .kept {
         finding.printNote()
       }
     }

@@ -6,14 +6,18 @@ import WarrenProto
 
 struct VolumeMove: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "move", abstract: "Stop a volume's users, copy it to another node, verify it, and start them there.",
+    commandName: "move", abstract: "Copy a volume to another node, and restart its services there.",
     discussion: example(
       "warren volume move pgdata --to edge-2", "warren volume move pgdata --detach",
-      note: "Volumes that a task uses together move together. The managers finish the move without this command; "
+      note: "Where the nodes reach each other, the services stop only while the last changes are copied. "
+        + "Volumes that a task uses together move together. The managers finish the move without this command; "
         + "run it again to follow. Ctrl-C and --timeout cancel it, and the volumes stay where they were."))
 
   @Argument(help: "Name or id.", completion: .volumeNames) var name: String
-  @Option(help: ArgumentHelp("The node (default: the fitting one with the fewest tasks).", valueName: "id"), completion: .nodeNames) var to = ""
+  @Option(
+    help: ArgumentHelp("The node (default: its standby's, or the fitting one with the fewest tasks).", valueName: "id"),
+    completion: .nodeNames)
+  var to = ""
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -25,7 +29,7 @@ struct VolumeMove: AsyncParsableCommand {
         let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
         let wait = OperationWait(client: client, timeout: options.timeout)
         let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
-        for finding in operation.findings where finding.severity == .warning { finding.printNote() }
+        for finding in operation.findings where finding.kind != .moved { finding.printNote() }
         try operation.requireSuccess()
         moved = Warren_V1_MoveVolumeProgress(operation)
         if !operation.isFinished {

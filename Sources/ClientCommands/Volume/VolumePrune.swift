@@ -9,7 +9,7 @@ struct VolumePrune: AsyncParsableCommand {
     commandName: "prune", abstract: "Move the anonymous volumes that no service uses to the trash.",
     discussion: example(
       "warren volume prune", "warren volume prune --all --yes",
-      note: "Unknown volumes, paths and the copies of relative paths are never pruned."))
+      note: "Unknown and superseded volumes, paths and the copies of relative paths are never pruned."))
 
   @Flag(name: .shortAndLong, help: "Named volumes, too.") var all = false
   @Flag(help: "Delete the data at once, not to the trash.") var now = false
@@ -19,6 +19,7 @@ struct VolumePrune: AsyncParsableCommand {
 
   func takes(_ volume: Warren_V1_Volume) -> Bool {
     volume.services.isEmpty && volume.path.isEmpty && !volume.hasOrigin && (all || volume.hasOwner)
+      && !volume.hasSuperseded
   }
 
   func run() async throws {

@@ -133,5 +133,5 @@ extension AlertNotice {
 }
 
 extension Timestamp {
-  fileprivate var inWholeSeconds: String { Timestamp(seconds: wire.seconds).wire.rfc3339 }
+  var inWholeSeconds: String { Timestamp(seconds: wire.seconds).wire.rfc3339 }
 }

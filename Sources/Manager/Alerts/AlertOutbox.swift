@@ -39,7 +39,8 @@ struct AlertOutbox {
       }
     }
     for condition in history.current where wants(condition) && unheard.isDisjoint(with: condition.nodes) {
-      guard let entry = history.entries[condition.id], entry.lasted >= receiver.after else { continue }
+      let isEvent = condition.kind == FailoverConditions.failedOver
+      guard let entry = history.entries[condition.id], isEvent || entry.lasted >= receiver.after else { continue }
       raise(condition, isCritical: entry.criticalFor >= max(receiver.after, recoveryHold), now: now)
     }
   }

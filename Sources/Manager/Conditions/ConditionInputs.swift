@@ -7,6 +7,8 @@ struct ConditionInputs {
   var view: StoreView
   var now: Timestamp
   var raft = RaftOverview.alone
+  /// Why the leader has not started an automatic failover.
+  var failoverObstacles: [StandbyGroupID: String] = [:]
   /// By condition id: when it began, as first computed. The store dates some only by their latest change.
   var onsets: [String: Timestamp] = [:]
   /// Empty on a follower.

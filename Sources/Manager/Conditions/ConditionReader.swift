@@ -7,6 +7,8 @@ import NIOConcurrencyHelpers
 package final class ConditionReader: Sendable {
   private let store: ClusterStore
   private let overview: @Sendable () -> RaftOverview
+  /// Set by `FailoverLoop` while this manager leads.
+  let failoverObstacles = NIOLockedValueBox<[StandbyGroupID: String]>([:])
   /// Set by `AlertLoop` while this manager leads.
   let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
   /// Filled by `StandbyLoops` while this manager leads.
@@ -20,7 +22,7 @@ package final class ConditionReader: Sendable {
   package func conditions(in view: StoreView) -> [Condition] {
     Conditions.find(
       ConditionInputs(
-        view: view, now: store.now(), raft: overview(), onsets: onsets.withLockedValue { $0 },
-        replicas: replicas.reports(now: store.now())))
+        view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
+        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(now: store.now())))
   }
 }

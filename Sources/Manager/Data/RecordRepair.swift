@@ -97,7 +97,8 @@ struct RecordRepair {
       record.hold = nil
       try transaction.put(record)
     }
-    guard !record.isPath, record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
+    if record.isPath { return try followFailover(of: record, in: &transaction) }
+    guard record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     let view = transaction.view
     let own = survey.lacks(record) ? nil : survey.copy(of: record)
     if own != nil, !record.hasData, occasion != .deploy || view.tasks(using: [record]).isEmpty {
@@ -121,6 +122,26 @@ struct RecordRepair {
     let text =
       "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
     return [record.finding(.dataFound, text)]
+  }
+
+  /// A failover after the store's state has made volumes of the relative paths of this node.
+  private func followFailover(of path: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    let view = transaction.view
+    guard path.origin != nil, let source = path.nodeID, view.cluster?.restoration != nil || occasion == .restore
+    else { return [] }
+    let strays = survey.strays(in: view) { $0.labels[RelativePaths.promotedLabel] != nil }
+    let paths = strays.isEmpty ? [] : view.volumes.filter { $0.isPath && $0.nodeID == source }
+    let newer = paths.compactMap { record -> PromotedData? in
+      guard let found = strays.first(where: { $0.copy.name == record.name }), found.usedAt > lastUse(of: record),
+        occasion == .restore || survey.copy(of: record) == nil
+      else { return nil }
+      let isFile = found.copy.labels[RelativePaths.fileLabel] != nil
+      return PromotedData(old: record, node: found.node, dataID: found.copy.dataID, isFile: isFile)
+    }
+    try PathConversion(newer, from: source).apply(in: &transaction, now: now)
+    return newer.map {
+      $0.record.finding(.dataFound, "\($0.old.placeText) has failed over to \($0.record.placeText); that is used")
+    }
   }
 
   private func isNewer(_ found: DataSurvey.Found, than record: ClusterVolume, own: VolumeCopy?, in view: StoreView)

@@ -17,6 +17,8 @@ struct RelativePaths {
   static let formerLabel = "io.warren.path.former"
   /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
   static let nestsLabel = "io.warren.path.nests"
+  /// On the record of a directory on a node that a failover has made a volume. The client sends it no local changes.
+  static let promotedLabel = "io.warren.path.promoted"
 
   let plan: DataPlan
   private(set) var resolved: [ResolvedPath] = []
@@ -176,6 +178,7 @@ struct RelativePaths {
         record.nodeID = stray.node
         record.dataID = stray.copy.dataID
         record.usedAt = stray.copy.usedAt
+        record.labels[Self.promotedLabel] = stray.copy.labels[Self.promotedLabel]
         record.hasData = true
         findings.append(record.finding(.dataFound, "node \(stray.node) has the data of \(use.text); it is used"))
       }
@@ -240,6 +243,10 @@ struct RelativePaths {
     var text = "\(use.text) is the \(record.placeText), "
     text += record.hasData ? "with its data" : use.mount.hasContent ? "which starts with a copy of it" : "which is new"
     var findings = [record.finding(record.hasData ? .dataKept : .dataNew, text)]
+    if record.labels[Self.promotedLabel] != nil, use.mount.hasContent, !use.mount.usesLocal {
+      let unused = "\(use.text) has failed over, so the files in \(use.source) are not used, and may be outdated"
+      findings.append(record.finding(.dataKept, unused))
+    }
     let isInTrash = plan.survey.nodes.values.flatMap(\.copies).contains {
       $0.name == record.name && $0.deletedAt != nil
     }

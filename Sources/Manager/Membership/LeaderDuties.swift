@@ -93,9 +93,14 @@ package final class LeaderDuties: Service {
     let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
     let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
     let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
+    let leases = LeaderLeases(store: store, grantor: grantor, nodes: nodes.withLockedValue { $0 }) {
+      await dispatcher.sessionAge(of: $0)
+    }
     let context = OperationContext(
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity,
-      backups: RestoreSources(sealer: sealer))
+      backups: RestoreSources(sealer: sealer), sealer: sealer, revokeLeases: leases.revoke)
+    let failovers = FailoverLoop(
+      context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, logger: logger)
     let standbys = StandbyLoops(
       store: store, term: leadership.term, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
       provideImage: imageProvider.withLockedValue { $0 }, logger: logger)
@@ -110,6 +115,7 @@ package final class LeaderDuties: Service {
       group.addTask { await members.run() }
       group.addTask { await standbys.run() }
       group.addTask { await alerts.run() }
+      group.addTask { await failovers.run() }
       group.addTask { await stacks.run() }
       group.addTask { await credentials.run() }
       if let backups = backups.withLockedValue({ $0 }) {

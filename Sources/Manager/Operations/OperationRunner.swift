@@ -84,6 +84,11 @@ struct OperationRunner: Sendable {
         throw WarrenError(.dataLoss, "the restore has no subject; repeat it")
       }
       try await BackupRestorer(context: context, id: operation.id, request: request).run()
+    case .failOver:
+      guard let request = operation.failover else {
+        throw WarrenError(.dataLoss, "the failover has no subject; repeat it")
+      }
+      try await FailoverRunner(context: context, id: operation.id, request: request).run()
     }
   }
 
@@ -123,7 +128,7 @@ extension OperationContext {
         guard var operation = transaction.view.operation(id) else { return }
         operation.garbage.removeAll { $0 == location }
         let volume = ObjectName(.volume, location.volume)
-        if result == .trashed, operation.kind == .restoreBackup {
+        if result == .trashed, operation.kind != .deleteStack {
           operation.findings.append(Finding(.kept, volume, on: location.node, text: location.note(on: result)))
         } else if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
           operation.findings[index].text += "; to undo that: warren volume undelete \(location.volume)"

@@ -50,6 +50,7 @@ extension StoreTransaction {
     if !plan.volumes.isEmpty, let source = volume.nodeID, view.node(source)?.state != .ready {
       throw WarrenError.unreachable(source, neededBy: volume.name)
     }
+    try requireNoOperation(copying: plan.volumes.map(\.name))
     var operation = ClusterOperation(id: .random(), kind: .moveVolume, subject: volume.name)
     operation.requestedNode = node?.id
     operation.targetNode = plan.target
@@ -89,6 +90,8 @@ extension StoreTransaction {
         .failedPrecondition,
         "the \(operation.title) cannot be cancelled, because its services are stopping; deploy it again afterwards")
     }
+    // The replica may be used up, so only the switch leads to a running service.
+    if operation.isPromotion, !operation.copies.isEmpty, view.isReady(operation.targetNode) { return }
     var operation = operation
     operation.state = .cancelling
     try put(operation)
@@ -104,7 +107,8 @@ extension StoreTransaction {
   /// Undoes the copy that is under way, if any: its volumes are unlocked, and what it has written is given up.
   mutating func abandonAttempt(of id: OperationID) throws {
     try unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
-    guard var operation = view.operation(id) else { return }
+    try removeGroups(ofMove: id)
+    guard var operation = view.operation(id), !operation.isPromotion else { return }
     operation.garbage += operation.copies
     operation.copies = []
     if operation.step != .cleaningUp { operation.step = .waiting }
@@ -123,6 +127,7 @@ extension StoreTransaction {
       if !isCommitted { operation.failure = error.map(ClusterOperation.Failure.init) }
       operation.state = operation.failure == nil ? .succeeded : .failed
     }
+    try withdrawPromotion(of: &operation)
     try put(operation)
     if operation.kind == .deleteStack, var stack = view.stack(operation.subject) {
       stack.deleting = false

@@ -63,7 +63,8 @@ package struct MachineLoss: Sendable {
   }
 
   private func markLost(_ record: ClusterVolume, in view: inout StoreView) {
-    if record.owner?.isCurrent == false || record.disposal != nil { return view.remove(record) }
+    let isGivenUp = record.owner?.isCurrent == false || record.disposal != nil || record.superseded != nil
+    if isGivenUp { return view.remove(record) }
     var record = record
     record.transfer = nil
     // A task that was placed with it may have written to it after this state was saved.

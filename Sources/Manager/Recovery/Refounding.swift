@@ -90,7 +90,8 @@ package struct Refounding: Sendable, Equatable {
     forgetDueRuns(in: &view)
     // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
-      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty else { continue }
+      let hasStandby = task.paths.contains { view.standbyGroup(of: $0.volumeID) != nil }
+      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty || hasStandby else { continue }
       task.awaitsVerification = true
       task.meta.version = view.index
       view.set(task)
@@ -129,6 +130,10 @@ package struct Refounding: Sendable, Equatable {
       operation.failure = ClusterOperation.Failure(WarrenError(.failedPrecondition, reason))
       operation.meta.version = view.index
       view.set(operation)
+    }
+    for var group in view.standbyGroups where group.move != nil || group.promotion != nil {
+      group.promotion = nil
+      if group.move == nil { view.rewrite(group) } else { view.remove(group) }
     }
     for var stack in view.stacks where stack.deleting {
       stack.deleting = false

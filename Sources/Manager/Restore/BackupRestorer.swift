@@ -91,7 +91,8 @@ struct BackupRestorer {
     var fetch = SnapshotFetch(item.snapshot, from: try context.backups.access(destination), into: volume)
     // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
-    if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
+    let wasFile = item.record.labels[RelativePaths.fileLabel] != nil
+    if !request.newName.isEmpty || wasFile { fetch.fileName = item.snapshot.top }
     return fetch
   }
 

@@ -85,6 +85,7 @@ extension StoreTransaction {
     guard var switched = view.volume(locked.id) else { return }
     switched.hasData = hasData
     try put(switched)
+    if let group = view.standbyGroup(of: locked.id) { try handOver(group.id, to: node) }
   }
 }
 

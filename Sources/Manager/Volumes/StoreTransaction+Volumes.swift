@@ -140,6 +140,10 @@ extension ClusterVolume {
   /// - Parameter action: `moved`.
   /// - Throws: `failedPrecondition` for a volume whose options name something to mount.
   package func requireOwnData(toBe action: String) throws(WarrenError) {
+    if isPath, superseded != nil {
+      throw WarrenError(
+        .failedPrecondition, "\(name) cannot be \(action); it is your own \(placeText); read the files there")
+    }
     if isPath {
       throw WarrenError(
         .failedPrecondition,

@@ -8,7 +8,7 @@ package struct VolumeMovePlan: Sendable {
   package let volumes: [ClusterVolume]
   package let target: NodeID
 
-  /// - Parameter node: nil for the fitting node with the fewest tasks.
+  /// - Parameter node: nil for its standby's node, or else the fitting node with the fewest tasks.
   /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
   package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
     func refusal(_ reason: String) -> WarrenError { WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)") }
@@ -44,7 +44,10 @@ package struct VolumeMovePlan: Sendable {
       return nil
     }
     if let node, node.id != volume.nodeID, let reason = obstacle(node) { throw refusal("\(reason); choose another node") }
-    guard let chosen = node?.id ?? view.emptiestNode(where: { $0.id != volume.nodeID && obstacle($0) == nil }) else {
+    let standby = view.standbyGroup(of: volume.id)?.standbyNode.flatMap(view.node)
+    let preferred = node ?? standby.flatMap { obstacle($0) == nil ? $0 : nil }
+    guard let chosen = preferred?.id ?? view.emptiestNode(where: { $0.id != volume.nodeID && obstacle($0) == nil })
+    else {
       throw refusal("no other node is ready, active and allowed by its users' constraints; see: warren node list")
     }
     (volumes, target) = (chosen == volume.nodeID ? [] : tied, chosen)

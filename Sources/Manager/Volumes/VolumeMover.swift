@@ -86,17 +86,27 @@ struct VolumeMover {
     let target = plan.target
     defer { context.activity.report(nil, of: id) }
     context.activity.report(nil, of: id)
-    try await context.update { try $0.advance(id) { $0.targetNode = target } }
-    let volumes = try await context.lockVolumes(for: id, action: "moved to node \(target)") { view in
+    try await context.update { transaction in
+      try transaction.advance(id) {
+        $0.step = .copying
+        $0.attempts += 1
+        $0.targetNode = target
+        $0.volumes = plan.volumes.map(\.name)
+      }
+    }
+    var transport = MoveTransport(plan, of: id, context: context)
+    try await transport.sendMost()
+    let action = "moved to node \(target)"
+    let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
       try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
     }
     try await context.update { transaction in
       try transaction.advance(id) {
         $0.step = .copying
-        $0.copies = volumes.compactMap { $0.copyLocation(on: target) }
+        $0.copies = transport.locations(of: volumes)
       }
     }
-    let copied = try await copy(volumes, to: target)
+    let copied = try await transport.sendRest(of: volumes)
     try await context.update { transaction in
       try transaction.checkMove(of: name, with: volumes, to: target, by: id)
       try transaction.advance(id) { operation in
@@ -111,28 +121,8 @@ struct VolumeMover {
       for volume in volumes {
         try transaction.switchToCopy(of: volume, on: target, hasData: copied.contains(volume.id), now: store.now())
       }
+      try transaction.removeGroups(ofMove: id)
     }
-  }
-
-  /// - Returns: those that had data.
-  private func copy(_ volumes: [ClusterVolume], to target: NodeID) async throws -> Set<VolumeID> {
-    var copied: Set<VolumeID> = []
-    for volume in volumes {
-      do {
-        let hasData = try await context.nodes.copy(volume, to: target) { context.activity.report($0, of: id) }
-        if hasData { copied.insert(volume.id) }
-      } catch {
-        // A lost session surfaces as whatever failed first. It is worth another attempt.
-        guard let lost = [volume.nodeID, target].compactMap(\.self).first(where: { !context.nodes.isConnected($0) })
-        else {
-          guard var error = error as? WarrenError else { throw error }
-          error.message = "volume \(volume.name) was not moved to node \(target); \(error.message)"
-          throw error
-        }
-        throw WarrenError(.unavailable, "the connection to node \(lost) was lost", cause: error)
-      }
-    }
-    return copied
   }
 }
 
@@ -171,6 +161,7 @@ extension StoreTransaction {
     }
     // Not only this volume: one that is locked may have to move with it.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
+    if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }
     let isReceiving = view.operations.contains {
       !$0.isFinished && $0.targetNode == node.id && [.stopping, .copying].contains($0.step)

@@ -1,4 +1,5 @@
 import ClusterModel
+import ClusterStore
 import NIOConcurrencyHelpers
 import TestKit
 
@@ -24,6 +25,10 @@ final class FakeDisks: Sendable {
     var snapshots: [BackupSnapshot] = []
     /// Like `n1 install`.
     var pathSteps: [String] = []
+    /// By group.
+    var replicas: [String: FakeReplicas.Stored] = [:]
+    var syncError: WarrenError?
+    var store: ClusterStore?
   }
 
   let state = NIOLockedValueBox(State())
@@ -51,11 +56,15 @@ final class FakeDisks: Sendable {
     try await eventually("a held call") { state.withLockedValue { $0.waitingCalls > 0 } }
   }
 
+  func begin(_ call: String, on node: NodeID) async throws { try await Disk(node: node, disks: self).begin(call) }
+
   private struct Disk: WithoutFileSync {
     let node: NodeID
     let disks: FakeDisks
 
-    private func begin(_ call: String) async throws {
+    var replicas: (any ReplicaOperations)? { FakeReplicas(node: node, disks: disks) }
+
+    func begin(_ call: String) async throws {
       if disks.state.withLockedValue({ $0.held == call }) {
         disks.change { $0.waitingCalls += 1 }
         defer { disks.change { $0.waitingCalls -= 1 } }

@@ -19,6 +19,11 @@ struct VolumeFixture: Sendable {
   let client: WarrenClient
 
   var view: StoreView { store.view }
+  var context: OperationContext {
+    OperationContext(
+      store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock, backups: disks.backups,
+      sealer: SecretSealer { SealingKeyring() }, revokeLeases: { _ in try await disks.begin("revoke", on: "n2") })
+  }
 
   static func run(_ body: @Sendable (VolumeFixture) async throws -> Void) async throws {
     let directory = try APIFixture.temporaryDirectory()
@@ -46,9 +51,7 @@ struct VolumeFixture: Sendable {
   /// One leadership: operations are carried out while `body` runs, and are cut off when it returns.
   @discardableResult
   func leading<Result>(_ body: () async throws -> Result) async throws -> Result {
-    let context = OperationContext(
-      store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock, backups: disks.backups)
-    return try await withThrowingTaskGroup(of: Void.self) { group in
+    try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { await OperationRunner(context: context, logger: APIFixture.logger).run() }
       defer { group.cancelAll() }
       return try await body()

@@ -1,0 +1,63 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct VolumeFailover: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "failover", abstract: "Run a volume's services on its standby.",
+    discussion: example(
+      "warren volume failover pgdata", "warren volume failover pgdata --dry-run",
+      note: "While the volume's node is up, this is a switchover: the services stop for a last copy, and nothing is "
+        + "lost. While it is down, writes since the last copy are lost; the command says since when, and asks. "
+        + "The managers finish the failover without this command. Ctrl-C and --timeout cancel it."))
+
+  @Argument(help: "Name or id, or a relative path.", completion: .volumeNames) var name: String
+  @Flag(help: "Only say what would happen.") var dryRun = false
+  @OptionGroup var confirmation: Confirmation
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    try await options.withClient { client in
+      let plan = try await client.startFailover(ofVolume: name, confirmed: nil, options.callOptions)
+      let lines = Self.describe(plan).map(TextTable.singleLine)
+      if dryRun { return try format.print(plan, id: name, text: lines.map { "\($0)\n" }.joined()) }
+      for line in lines { Terminal.note(line) }
+      if plan.hasAge { try confirmation.require("Fail over, and lose those writes?") }
+      let start = { () async throws -> Warren_V1_Operation in
+        if plan.hasOperation { return plan.operation }
+        return try await client.startFailover(ofVolume: name, confirmed: plan.failover, options.callOptions).operation
+      }
+      if waiting.detach {
+        let started = try await start()
+        return try format.print(started, id: started.id, text: "Failover of \(name) to \(plan.toNodeID) has begun\n")
+      }
+      let wait = OperationWait(client: client, timeout: options.timeout)
+      // Ctrl-C must not cancel an automatic failover that this command only watches.
+      let operation = try await plan.failover.automatic ? wait.wait(for: start()) : wait.run(start)
+      for finding in operation.findings where finding.kind != .moved { finding.printNote() }
+      try operation.requireSuccess()
+      let text = operation.findings.filter { $0.kind == .moved }.map { "✓ Volume \($0.text)\n" }.joined()
+      try format.print(operation.wire, id: operation.id.rawValue, text: text)
+      try await client.awaitUsers(of: operation.volumes, options)
+    }
+  }
+
+  private static func describe(_ plan: Warren_V1_StartFailoverResponse) -> [String] {
+    let route = "\(plan.volumes.joined(separator: ", ")) from node \(plan.fromNodeID) to node \(plan.toNodeID)"
+    if plan.hasOperation { return ["A failover of \(route) is under way."] }
+    guard plan.hasAge else { return ["Switchover of \(route): its services restart, and nothing is lost."] }
+    let time = TimeText.rfc3339(.init(seconds: plan.failover.dataTime.seconds))
+    let age = DurationText.format(Duration(wire: plan.age))
+    let lines = [
+      "Failover of \(route), because \(plan.fromNodeID) is down.",
+      "The standby is of \(time), \(age) ago. Writes since then will be lost.",
+    ]
+    if plan.fenced { return lines }
+    return lines + ["If \(plan.fromNodeID) is only cut off, it still serves the clients that reach it; turn it off."]
+  }
+}

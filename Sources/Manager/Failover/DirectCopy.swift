@@ -1,0 +1,65 @@
+import ClusterModel
+import ClusterStore
+
+/// Copies a group's data from node to node for a move or a switchover, and makes it volumes there.
+struct DirectCopy {
+  let context: OperationContext
+  let id: OperationID
+  let group: StandbyGroup
+  let target: NodeID
+
+  /// After a longer pass, so much may have changed that another one shortens the stop.
+  private static let longPass = Duration.seconds(10)
+  private static let mostPasses = 3
+
+  /// While the services run.
+  func sendMost() async throws {
+    for _ in 0..<Self.mostPasses {
+      let start = context.store.now()
+      try await sync(isFinal: false)
+      if context.store.now() - start < Self.longPass { return }
+    }
+  }
+
+  /// Once the volumes are locked. The node itself waits for their writers to stop.
+  func sendRest() async throws { try await sync(isFinal: true) }
+
+  /// Uses up the replica.
+  /// - Parameter copies: in the order of the volumes.
+  func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
+    // The node keeps the labels, which tell a restored cluster how a path is mounted.
+    let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
+    var records: [String: VolumeCopy] = [:]
+    for (volume, copy) in zip(volumes, copies) {
+      records[volume.dataID] = PromotedData(volume, at: copy, of: known).copy
+    }
+    let promotion = ReplicaPromotion(group: group.id.rawValue, epoch: group.epoch, volumes: records)
+    let replica = try await context.nodes.replicas(on: target).promoteReplica(promotion)
+    return zip(volumes, copies).map { PromotedData($0, at: $1, of: replica) }
+  }
+
+  private func sync(isFinal: Bool) async throws {
+    let names = context.store.view.volumes(of: group).map(\.name).abridgedList
+    let step = isFinal ? "copying the last changes of \(names)" : "copying \(names)"
+    context.activity.report(CopyProgress(step), of: id)
+    defer { context.activity.report(nil, of: id) }
+    let sync = ReplicaSync(group: group.id.rawValue, generation: group.generation, isFinal: isFinal)
+    try await withCancellation(when: { await lossOfTarget() }) {
+      try await context.nodes.replicas(on: group.primary).syncReplica(sync) {
+        context.activity.report(CopyProgress(step, done: $0, of: $1), of: id)
+      }
+    }
+  }
+
+  /// The services must not stay stopped until the connection between the nodes times out.
+  private func lossOfTarget() async -> any Error {
+    _ = await context.store.until({ $0.changes.contains { $0.kind == .node } }) { !$0.isReady(target) }
+    return WarrenError(.unavailable, "the connection to node \(target) was lost")
+  }
+}
+
+extension OperationContext {
+  func readReplica(of group: StandbyGroup) async throws -> ReplicaReading? {
+    try await nodes.readReplica(of: group, now: store.now())
+  }
+}

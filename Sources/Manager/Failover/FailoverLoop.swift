@@ -1,0 +1,88 @@
+import ClusterModel
+import ClusterStore
+import Logging
+import NIOConcurrencyHelpers
+import Orchestration
+
+/// The leader's loop that starts automatic failovers, and notes why one does not start.
+struct FailoverLoop: Sendable {
+  let context: OperationContext
+  let leaseObstacle: @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?
+  /// For `FailoverConditions`.
+  let obstacles: NIOLockedValueBox<[StandbyGroupID: String]>
+  let logger: Logger
+
+  private static let pollInterval = Duration.milliseconds(400)
+  private static let retryDelay = Duration.seconds(30)
+
+  private var store: ClusterStore { context.store }
+
+  /// Until cancelled.
+  func run() async {
+    await store.follow({ $0.changes.contains { $0.kind == .node || $0.kind == .standbyGroup } }) { _ in
+      while await pass(), (try? await context.clock.sleep(for: Self.pollInterval)) != nil {}
+    }
+    obstacles.withLockedValue { $0 = [:] }
+  }
+
+  /// - Returns: whether a group with automatic failover is without its primary.
+  @discardableResult
+  func pass() async -> Bool {
+    let groups = store.view.groupsWithoutPrimary.filter { $0.policy.failover == .auto }
+    obstacles.withLockedValue { $0 = $0.filter { groups.map(\.id).contains($0.key) } }
+    await withDiscardingTaskGroup { tasks in
+      for group in groups {
+        tasks.addTask {
+          let obstacle = await start(group)
+          obstacles.withLockedValue { $0[group.id] = obstacle }
+        }
+      }
+    }
+    return !groups.isEmpty
+  }
+
+  /// - Returns: why it has not started.
+  private func start(_ group: StandbyGroup) async -> String? {
+    let view = store.view
+    if let obstacle = storedObstacle(to: group, in: view) { return obstacle }
+    do {
+      let plan = try FailoverPlan(group, in: view)
+      let reading = try await context.readReplica(of: group)
+      let replica = reading.map {
+        Promotion.Replica(
+          epoch: $0.replica.epoch, generation: $0.replica.generation, isFenced: $0.replica.isFenced,
+          age: max($0.replica.age, store.now() - $0.dataTime))
+      }
+      if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
+      var request = try plan.request(with: reading)
+      request.isAutomatic = true
+      guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
+      try await context.update { transaction in
+        try transaction.check(group)
+        _ = try transaction.startFailover(request, of: name)
+      }
+      logger.warning("failover.begun", metadata: ["volume": "\(name)", "to": "\(plan.target)"])
+      return nil
+    } catch {
+      return (error as? WarrenError)?.message ?? "the standby's node did not answer"
+    }
+  }
+
+  private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
+    if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
+    // Those since the primary went down.
+    let earlier = view.operations.filter {
+      $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
+        && $0.meta.version > view.node(group.primary)?.meta.version ?? 0
+    }
+    if earlier.contains(where: { $0.state == .cancelled }) { return "its failover was cancelled" }
+    if earlier.contains(where: { (.zero..<Self.retryDelay).contains(store.now() - $0.meta.updatedAt) }) {
+      return "its last failover failed (see: warren operation list)"
+    }
+    return FailoverPlan.obstacle(to: group, in: view) ?? StandbyPlacement(view.volumes(of: group), in: view).tie
+  }
+}
+
+extension StoreView {
+  var groupsWithoutPrimary: [StandbyGroup] { standbyGroups.filter { $0.move == nil && !isReady($0.primary) } }
+}

@@ -1,0 +1,36 @@
+import ClusterModel
+
+/// A directory that has become, or is to become, the data of a volume or of a relative path.
+struct PromotedData {
+  /// The record with the old data.
+  let old: ClusterVolume
+  let node: NodeID
+  let dataID: String
+  /// The path was one file, which is now in the directory.
+  let isFile: Bool
+
+  /// The record with the new data.
+  var record: ClusterVolume {
+    var record = old
+    record.nodeID = node
+    record.dataID = dataID
+    record.hasData = true
+    record.transfer = nil
+    record.hold = nil
+    guard old.isPath else { return record }
+    record.path = ""
+    record.labels[RelativePaths.promotedLabel] = "true"
+    record.labels[RelativePaths.fileLabel] = isFile ? "true" : nil
+    record.labels[ServiceSpec.stackLabel] = old.lastUsers.map(\.stack).first { $0 == old.origin?.project && $0 != "" }
+    return record
+  }
+
+  var copy: VolumeCopy { VolumeCopy(record) }
+}
+
+extension PromotedData {
+  init(_ old: ClusterVolume, at location: DataLocation, of replica: Replica?) {
+    let isFile = replica?.fileDataIDs.contains(old.dataID) == true
+    self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
+  }
+}

@@ -1,0 +1,60 @@
+import ClusterModel
+import GRPCCore
+import TestKit
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
+  @Test func theUsersStopOnlyForTheLastChanges() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.connectNodes()
+      try await fixture.addUser()
+      fixture.disks.change { $0.importError = WarrenError(.internalError, "it passed through the leader") }
+      let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id
+      _ = try await fixture.finish(id, holding: "sync") {
+        #expect(fixture.view.task("t1")?.desiredState == .running)
+        fixture.disks.change { $0.held = nil }
+        try await eventually("the lock") { fixture.view.operation(OperationID(id))?.step == .stopping }
+        fixture.write("last rows")
+        try await fixture.stopUser()
+      }
+      #expect(try fixture.place() == "n2: last rows" && fixture.view.standbyGroups.count == 0)
+    }
+  }
+
+  @Test(arguments: ["sync", "final sync", "promote"]) func theNextLeaderFinishesIt(at call: String) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.connectNodes()
+      let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id
+      _ = try await fixture.finish(id, changingLeaderAt: call)
+      #expect(try fixture.place() == "n2: rows" && fixture.allContents == ["rows"])
+      #expect(fixture.view.standbyGroups.count == 0)
+    }
+  }
+
+  @Test(arguments: [WarrenError.Code.unavailable, .unimplemented, .resourceExhausted])
+  func theLeaderRelaysUnlessTheDiskIsFull(code: WarrenError.Code) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.connectNodes()
+      fixture.disks.change { $0.syncError = WarrenError(code, "no") }
+      let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id
+      try await fixture.leading { try await fixture.finished(id) }
+      #expect(try fixture.place() == (code == .resourceExhausted ? "n1: rows" : "n2: rows"))
+      #expect(fixture.view.standbyGroups.count == 0)
+    }
+  }
+
+  @Test(arguments: [["", "n2", "n1"], ["n3", "n3", "n2"]]) func theStandbyGroupFollows(nodes: [String]) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      let id = try await fixture.client.startMove(ofVolume: "data", to: nodes[0], .defaults).id
+      try await fixture.leading { try await fixture.finished(id) }
+      #expect(try fixture.place() == "\(nodes[1]): newer rows")
+      #expect(fixture.group?.epoch == 2 && fixture.group?.standbyNode == NodeID(nodes[2]))
+    }
+  }
+}

@@ -1,0 +1,145 @@
+import ClusterModel
+import GRPCCore
+import NIOConcurrencyHelpers
+import Orchestration
+import TestKit
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10))) struct FailoverOperationTests {
+  @Test(arguments: ["sync", "final sync", "promote"]) func aSwitchoverLosesNothing(newLeaderAt call: String)
+    async throws
+  {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      let operation = try await fixture.finish(try await fixture.startFailover(), changingLeaderAt: call)
+      #expect(operation.state == .succeeded)
+      #expect(try fixture.place() == "n2: newer rows" && fixture.allContents == ["newer rows"])
+      #expect(fixture.group?.primary == "n2" && fixture.group?.standbyNode == "n1" && fixture.group?.epoch == 2)
+    }
+  }
+
+  @Test(arguments: ["n1", "n2"] as [NodeID]) func aSwitchoverThatLosesANodeFails(node: NodeID) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      let id = try await fixture.startFailover()
+      let operation = try await fixture.finish(id, holding: "final sync") { try await fixture.setDown(node) }
+      #expect(operation.failure?.message.contains("down") == true)
+      #expect(try fixture.place() == "n1: newer rows")
+    }
+  }
+
+  @Test(arguments: ["revoke", "promote"]) func aFailoverKeepsTheOldData(newLeaderAt call: String) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.addUser()
+      try await fixture.setDown("n1")
+      #expect(try await fixture.previewFailover().age.seconds == 60)
+      let operation = try await fixture.finish(try await fixture.startFailover(), changingLeaderAt: call)
+      #expect(operation.failover?.dataTime == fixture.store.now() + .seconds(-60))
+      #expect(try fixture.place() == "n2: rows" && fixture.place(of: "data-superseded-1") == "n1: newer rows")
+      #expect(fixture.view.task("t1")?.desiredState == .shutdown)
+      #expect(fixture.group?.promotion == nil && fixture.group?.epoch == 2)
+    }
+  }
+
+  @Test(arguments: ["cancel", "primary returns", "standby is lost", "replica is older"])
+  func aFailoverThatEndsEarlyGivesTheLeaseBack(event: String) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.setDown("n1")
+      let id = try await fixture.startFailover()
+      let operation = try await fixture.finish(id, holding: "revoke") {
+        #expect(fixture.group?.promotion?.operation == OperationID(id))
+        switch event {
+        case "cancel": _ = try await fixture.client.cancelOperation(id, .defaults)
+        case "primary returns": try await fixture.setUp("n1")
+        case "standby is lost": try await fixture.setDown("n2")
+        default: fixture.disks.change { $0.replicas["g"]?.replica.age = .seconds(600) }
+        }
+      }
+      #expect(operation.state == (event == "cancel" ? .cancelled : .failed))
+      #expect(try fixture.place() == "n1: newer rows" && fixture.allContents == ["newer rows"])
+      #expect(fixture.group?.promotion == nil && fixture.group?.generation == 1)
+    }
+  }
+
+  @Test func aPromotionIsPastCancelling() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.setDown("n1")
+      let id = try await fixture.startFailover()
+      _ = try await fixture.finish(id, holding: "promote") {
+        _ = try await fixture.client.cancelOperation(id, .defaults)
+      }
+      #expect(try fixture.place() == "n2: rows")
+    }
+  }
+
+  @Test func aPrimaryThatReturnsWinsOverAStandbyThatIsLostHalfway() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.setDown("n1")
+      let operation = try await fixture.finish(try await fixture.startFailover(), holding: "promote") {
+        try await fixture.setDown("n2")
+        try await fixture.setUp("n1")
+      }
+      #expect(operation.findings.text(.dataLeft).contains("warren volume adopt"))
+      #expect(try fixture.place() == "n1: newer rows" && fixture.group?.promotion == nil)
+    }
+  }
+
+  @Test func aRemovedPrimaryFailsOver() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.store.update { try $0.remove(try #require(fixture.view.node("n1"))) }
+      _ = try await fixture.finish(try await fixture.startFailover(), holding: "revoke") {}
+      #expect(try fixture.place() == "n2: rows")
+    }
+  }
+
+  @Test func whatWasNotConfirmedIsRefused() async throws {
+    try await VolumeFixture.run { fixture in
+      #expect(await fixture.refusal().contains("--standby"))
+      try await fixture.addStandby()
+      try await fixture.setDown("n1")
+      #expect(await fixture.refusal(of: FailoverRequest(group: "g", epoch: 1)).contains("went down"))
+      #expect(await fixture.refusal(of: FailoverRequest(group: "g", epoch: 0)).contains("changed its node"))
+      fixture.disks.change { $0.replicas["g"]?.replica.dataIDs = ["other"] }
+      #expect(await fixture.refusal().contains("no whole copy"))
+    }
+  }
+
+  @Test func theLoopStartsAFailoverOnceAndRespectsItsCancellation() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby(.auto)
+      let answer = NIOLockedValueBox<Promotion.Obstacle?>(.tooOld)
+      let loop = FailoverLoop(
+        context: fixture.context, leaseObstacle: { _, _ in answer.withLockedValue { $0 } },
+        obstacles: NIOLockedValueBox([:]), logger: APIFixture.logger)
+      func pass() async -> String {
+        await loop.pass()
+        var inputs = ConditionInputs(view: fixture.view, now: fixture.store.now())
+        inputs.failoverObstacles = loop.obstacles.withLockedValue { $0 }
+        return FailoverConditions.find(inputs).map(\.summary).joined()
+      }
+      #expect(await pass() == "")
+      try await fixture.setDown("n1")
+      #expect(await pass().contains("--max-loss"))
+      answer.withLockedValue { $0 = nil }
+      for _ in 0..<2 { #expect(await pass().contains("under way")) }
+      let id = try #require(fixture.group?.promotion?.operation.rawValue)
+      _ = try await fixture.client.cancelOperation(id, .defaults)
+      try await fixture.leading { try await fixture.finished(id) }
+      #expect(await pass().contains("cancelled"))
+      #expect(fixture.view.operations.map(\.failover?.isAutomatic) == [true])
+      try await fixture.setUp("n1")
+      try await fixture.setDown("n1")
+      #expect(await pass().contains("under way"))
+    }
+  }
+}
