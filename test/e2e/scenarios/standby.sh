@@ -1,0 +1,26 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# A volume gets a standby on a second host, and a switchover loses nothing.
+machine_power_off
+for library in fleet probes failovers; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+API=h1
+run() { api service exec db -- sh -c "$1" </dev/null; }
+
+fleet_up h1 h2
+check "a cluster begins" starts h1 cluster init --node-id h1
+check "h2 joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$(api cluster join-token worker -q)"
+for host in h1 h2; do c $host images import "$MACHINE/web.tar" >/dev/null; done
+api volume create data --node h1 >/dev/null
+check "a service runs" api service create db --image web:demo --mount data:/data --update-monitor 0s \
+  -- sh -c 'trap "echo last >>/data/rows; exit" TERM; echo started >>/data/rows; while :; do sleep 0.1; done'
+check "there is no failover without a standby" refuses 1 'has no standby' api volume failover data
+check "the volume gets one" api volume update data --standby --every 1h
+check "which is copied" eventually 60 has_standby data h2
+run 'echo later >>/data/rows'
+check "a switchover asks nothing" api volume failover data --timeout 2m </dev/null
+has_rows() { runs_on db h2 && equal "$(run 'cat /data/rows' | xargs)" "started later last started"; }
+check "the service runs on h2, with what it wrote while it stopped" eventually 30 has_rows
+check "and h1 has the standby" eventually 60 has_standby data h1
+fleet_down
