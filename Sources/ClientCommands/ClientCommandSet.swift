@@ -8,7 +8,7 @@ package enum ClientCommandSet {
       StatusCommand.self, AlertCommand.self,
       StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
       VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,
-      IngressCommand.self,
+      IngressCommand.self, CertificateCommand.self,
       BackupCommand.self,
       OperationCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,
     ]

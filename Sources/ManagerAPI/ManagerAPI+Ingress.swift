@@ -37,7 +37,10 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_GetIngressResponse {
     let view = try await currentView()
     let holders = await addressHolders(in: view)
-    let (page, next) = try Pager(request.page).page(view.declaredHosts, by: \.id) { answer($0, in: view) }
+    let certificates = view.hostCertificates(now: store.now())
+    let (page, next) = try Pager(request.page).page(view.declaredHosts, by: \.id) {
+      answer($0, certificate: $0.needsCertificate ? certificates[$0.name] : nil, in: view)
+    }
     return try .with {
       if let settings = view.ingressSettings { $0.settings = settings.wire }
       if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
@@ -51,13 +54,14 @@ extension ManagerAPI {
     }
   }
 
-  private func answer(_ host: IngressHost, in view: StoreView) -> Warren_V1_IngressHost {
+  private func answer(_ host: IngressHost, certificate: HostCertificate?, in view: StoreView) -> Warren_V1_IngressHost {
     .with {
       $0.name = host.name
       $0.service = host.service
       $0.port = UInt32(host.port)
       $0.fromLabels = host.isFromLabels
-      $0.problem = view.problem(of: host) ?? ""
+      $0.problem = view.problem(of: host) ?? certificate?.problem ?? ""
+      if let expiry = certificate?.expiresAt { $0.certificateExpiresAt = expiry.wire }
     }
   }
 }

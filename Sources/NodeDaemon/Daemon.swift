@@ -54,6 +54,7 @@ package enum Daemon {
       let disk = SelfCheck("disk") { try DiskRoom.check(configuration.dataDirectory) }
       var pages = ObservabilityPages(registry: registry, checks: parts.checks + [disk] + (worker?.healthChecks ?? []))
       if let worker { pages.usage = { await worker.operations.usage() } }
+      pages.certificateExpiries = parts.certificateExpiries
       pages.conditions = parts.conditions
       pages.standbyAges = parts.standbyAges
       services.append(

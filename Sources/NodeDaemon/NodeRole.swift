@@ -33,6 +33,7 @@ struct RoleParts {
   /// Nil on a worker.
   var conditions: (@Sendable () -> [Condition])?
   var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
+  var certificateExpiries: (@Sendable () -> [String: Timestamp])?
   /// Nil when the node has no usable certificate.
   var renewal: CertificateRenewal?
   /// Started last, and stopped first.

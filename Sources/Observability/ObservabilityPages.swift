@@ -19,6 +19,7 @@ package struct ObservabilityPages: Sendable {
   package var conditions: (@Sendable () -> [Condition])?
   /// By volume. Only the leader has any.
   package var standbyAges: @Sendable () -> [String: Duration?] = { [:] }
+  package var certificateExpiries: (@Sendable () -> [String: Timestamp])?
 
   package init(registry: PrometheusRegistry, checks: [SelfCheck], patience: Duration = .seconds(2)) {
     self.registry = registry
@@ -32,6 +33,7 @@ package struct ObservabilityPages: Sendable {
     case "/metrics":
       let tasks = TaskMetrics.render(await usage())
       var body = PrometheusText.render(registry.families) + ProcessMetrics.render() + tasks
+      if let certificateExpiries { body += CertificateMetrics.render(certificateExpiries()) }
       if let conditions { body += ConditionMetrics.render(conditions()) }
       body += StandbyMetrics.render(standbyAges())
       return Answer(status: .ok, contentType: PrometheusText.contentType, body: body)

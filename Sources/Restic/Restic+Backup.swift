@@ -1,3 +1,4 @@
+import ChildInput
 package import ClusterModel
 import Foundation
 import Synchronization
@@ -68,7 +69,7 @@ extension Restic {
 
   /// Saves bytes as a file. With `--stdin`, restic would save a part of them if the daemon died.
   package func backUp(_ bytes: [UInt8], named name: String, as snapshot: BackupSnapshot) async throws -> Saved {
-    let files = PrivateDirectory()
+    let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
     return try await backUp(try files.write(bytes, as: name), as: snapshot)
   }

@@ -1,3 +1,4 @@
+import ChildInput
 package import ClusterModel
 import Crypto
 import Foundation
@@ -43,7 +44,7 @@ extension Restic {
         return node.password
       } catch let error as WarrenError where error.code == .permissionDenied {}
     }
-    let files = PrivateDirectory()
+    let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
     let file = try files.write(Array(node.password.utf8), as: "password")
     try await volumes.run(["key", "add", "--user", "warren-nodes", "--new-password-file", file], timeout: shortTimeout)

@@ -1,3 +1,4 @@
+import ChildInput
 package import ClusterModel
 import Foundation
 import Subprocess
@@ -89,7 +90,7 @@ package struct Restic: Sendable {
     guard let program = Self.program else {
       throw WarrenError(.failedPrecondition, "restic is not installed; install it with 'apt-get install restic'")
     }
-    let files = PrivateDirectory()
+    let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
     // A restic that outlived the daemon would read a copy while the next daemon changes it.
     let command = ["--pdeathsig", "INT", program] + (try options(writing: files.write)) + arguments

@@ -8,6 +8,9 @@ extension CompletionKind {
   static var serviceNames: CompletionKind { names { client, call in try await client.allServices(call).map(\.spec.name) } }
   static var nodeNames: CompletionKind { names { client, call in try await client.allNodes(call).map(\.id) } }
   static var alertNames: CompletionKind { names { client, call in try await client.allAlerts(call).map(\.name) } }
+  static var certificateNames: CompletionKind {
+    names { client, call in try await client.allCertificates(call).map(\.name) }
+  }
   static var networkNames: CompletionKind { names { client, call in try await client.allNetworks(call).map(\.name) } }
   static var volumeNames: CompletionKind { names { client, call in try await client.allVolumes(call).volumes.map(\.name) } }
   static var taskNames: CompletionKind { names { client, call in try await client.allTasks(service: "", currentOnly: true, call).map(\.id) } }

@@ -12,7 +12,7 @@ struct IngressProjection {
     let published = view.publishedServices
     reach = IngressReach(published, proxy: proxy.id)
     nodes = view.ingressNodes
-    shared = published.compactMap(\.route).map(IngressRecord.route)
+    shared = published.compactMap(\.route).map(IngressRecord.route) + view.certificateRecords(sealer: sealer)
   }
 
   func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {

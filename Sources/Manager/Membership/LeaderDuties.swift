@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 package import Consensus
+import Lego
 package import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
@@ -14,6 +15,7 @@ package final class LeaderDuties: Service {
   private let now: @Sendable () -> Timestamp
   private let sealer: SecretSealer
   private let logger: Logger
+  private let lego = Lego()
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
   private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
   private let backups = NIOLockedValueBox<BackupContext?>(nil)
@@ -91,6 +93,9 @@ package final class LeaderDuties: Service {
       store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, logger: logger)
     let loops = ControlLoops(store: store, term: leadership.term, now: now, logger: logger)
     let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
+    let certificates = CertificateLoop(
+      store: store, term: leadership.term, sealer: sealer, client: lego,
+      connected: { await dispatcher.connectedNodes }, logger: logger)
     let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
     let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
     let leases = LeaderLeases(store: store, grantor: grantor, nodes: nodes.withLockedValue { $0 }) {
@@ -114,6 +119,7 @@ package final class LeaderDuties: Service {
       group.addTask { try? await loops.run() }
       group.addTask { await members.run() }
       group.addTask { await standbys.run() }
+      group.addTask { await certificates.run() }
       group.addTask { await alerts.run() }
       group.addTask { await failovers.run() }
       group.addTask { await stacks.run() }

@@ -79,6 +79,13 @@ extension StoreTransaction {
         "\(secret.kind.noun) \(secret.name) is in use by \(users.count == 1 ? "service" : "services") "
           + "\(users.joined(separator: ", ")); nothing was deleted; remove it there first with 'warren service update'")
     }
+    let certificates = view.certificateNames(using: secret)
+    guard certificates.isEmpty else {
+      throw WarrenError(
+        .failedPrecondition,
+        "secret \(secret.name) is needed to renew certificate \(certificates.abridgedList); nothing was deleted; "
+          + "delete the certificate first, or add it again with another secret")
+    }
     try removeValues(of: secret, keeping: [])
     try remove(secret)
   }

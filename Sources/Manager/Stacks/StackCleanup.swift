@@ -87,6 +87,10 @@ struct StackCleanup {
     var isComplete = true
     for resource in resources where !decided.contains(resource) {
       let secret = resource.secretKind.flatMap { view.secret($0, named: resource.name) }
+      if let secret, !view.certificateNames(using: secret).isEmpty {
+        operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a certificate uses it"))
+        continue
+      }
       let users = secret.map { secretUsers[$0.id] } ?? networkUsers[resource.name.lowercased()]
       switch verdict(on: resource, users: users ?? [], stack: operation.subject, in: view) {
       case .wait: isComplete = false

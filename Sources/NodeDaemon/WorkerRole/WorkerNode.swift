@@ -100,13 +100,14 @@ struct WorkerNode: Service {
     let replication = ReplicationReconciler(
       volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { _ in false })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
+    let challenges = ChallengeResponder(namespace: { [network] in network.namespacePath($0) }, logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
       images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups,
       standbys: [peers, replication], catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),
-      ingress: [ingress], address: address)
+      ingress: [ingress, challenges], address: address)
     node.keys = keys
     node.memberID = member
     agent = Agent(

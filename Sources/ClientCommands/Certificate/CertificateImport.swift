@@ -1,0 +1,53 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Foundation
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+struct CertificateImport: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "import", abstract: "Serve a certificate of your own for the names in it.",
+    discussion: example(
+      "warren certificate import --cert fullchain.pem --key privkey.pem",
+      note: "It replaces a certificate with the same first name. Warren does not renew it, but warns before it ends."))
+
+  @Option(
+    help: ArgumentHelp("The certificate and its chain as PEM, or - for standard input.", valueName: "file"),
+    completion: .file())
+  var cert: String
+  @Option(
+    help: ArgumentHelp("Its private key as PEM, or - (default: the file of --cert).", valueName: "file"),
+    completion: .file())
+  var key: String?
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run() async throws {
+    let chain = try read(cert, option: "--cert")
+    let request = try Warren_V1_ImportCertificateRequest.with {
+      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.chain = chain
+      $0.key = chain
+      if let key, key != cert { $0.key = try read(key, option: "--key") }
+    }
+    let answer = try await options.withClient { client in
+      try await client.call(needing: .availability) {
+        try await $0.importCertificate(request, options: options.callOptions)
+      }
+    }
+    for warning in answer.warnings { Terminal.note("warning: \(warning)") }
+    try format.print(answer.certificate, id: answer.certificate.id, text: answer.certificate.confirmation("imported"))
+  }
+
+  /// It reads more than the manager accepts, so a file that is too large is refused, not cut.
+  private func read(_ path: String, option: String) throws -> Data {
+    do { return Data(try InputFile.read(path == "-" ? nil : path, upTo: 128 << 10)) } catch {
+      // Without the path: it may be the key itself.
+      throw WarrenError.invalid(
+        "the file of \(option) cannot be read", String(cString: strerror(error.code)),
+        "name a file, or - for standard input")
+    }
+  }
+}

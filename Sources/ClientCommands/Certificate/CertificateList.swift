@@ -1,0 +1,45 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct CertificateList: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list", abstract: "List the certificates, their expiry, and why an order fails.",
+    discussion: example("warren certificate list"), aliases: ["ls"])
+
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+  @OptionGroup var watching: WatchOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["NAMES", "SOURCE", "STATE", "EXPIRES", "NEXT ORDER", "PROBLEM"]
+    static let emptyText = "No certificates found"
+    let certificate: Warren_V1_CertificateStatus
+
+    var identifier: String { certificate.id }
+
+    var cells: [String] {
+      var next = certificate.nextOrderAt
+      next.nanos = 0
+      return [
+        certificate.names.joined(separator: ","),
+        certificate.hasDns ? "dns:\(certificate.dns.provider)" : "\(certificate.source)", certificate.state,
+        certificate.hasExpiresAt ? certificate.expiresAt.rfc3339 : "-", certificate.hasNextOrderAt ? next.rfc3339 : "-",
+        certificate.problem.isEmpty ? "-" : certificate.problem,
+      ]
+    }
+  }
+
+  func run() async throws {
+    try await options.withClient { client in
+      try await watching.poll {
+        let certificates = try await client.allCertificates(options.callOptions)
+        return try Output.render(
+          certificates, rows: certificates.map(Row.init), format: format.output, quiet: format.quiet,
+          bold: Terminal.Stream.output.takesStyles)
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// Waits for the order that a command has asked for.
+struct OrderWait {
+  let client: WarrenClient
+  let options: GlobalOptions
+  var clock: any Clock<Duration> = .continuous
+
+  /// - Throws: unless the certificate was issued.
+  func result(of first: Warren_V1_CertificateStatus) async throws -> Warren_V1_CertificateStatus {
+    let name = "certificate \(first.name)"
+    let last: Warren_V1_CertificateStatus?
+    do {
+      last = try await withDeadline(options.timeout ?? .seconds(600), clock: clock) { try await poll(from: first) }
+    } catch is DeadlineExceeded {
+      throw WarrenError(.deadlineExceeded, "\(name) is not issued yet; the order goes on; see: warren certificate list")
+    }
+    guard let last, last.state != "unused", last.source != .imported else {
+      throw WarrenError(.conflict, "\(name) was deleted or replaced, or is unused now; see: warren certificate list")
+    }
+    if last.state != "failed" { return last }
+    let detail = last.detail.isEmpty ? "" : " (\(SafeText.singleLine(last.detail)))"
+    throw WarrenError(.failedPrecondition, "\(last.problem)\(detail); Warren will try again; \(last.nextStep)")
+  }
+
+  private func poll(from first: Warren_V1_CertificateStatus) async throws -> Warren_V1_CertificateStatus? {
+    var current: Warren_V1_CertificateStatus? = first
+    var shown = ""
+    while let status = current, ["pending", "ordering"].contains(status.state) {
+      let line = status.problem.isEmpty || status.failures > 0 ? "\(status.name): \(status.state)" : status.problem
+      if line != shown { Terminal.note(line) }
+      shown = line
+      try await clock.sleep(for: .milliseconds(500))
+      do {
+        current = try await client.allCertificates(options.callOptions).first { $0.id == first.id }
+      } catch let error where ErrorKind(error) == .unavailable {
+        // The next leader continues the order.
+      }
+    }
+    return current
+  }
+}
+
+extension Warren_V1_CertificateStatus {
+  func confirmation(_ verb: String) -> String {
+    let expiry = hasExpiresAt ? "  Expires: \(expiresAt.rfc3339)\n" : ""
+    return "✓ Certificate \(verb): \(names.joined(separator: ", "))\n  State: \(state)\n\(expiry)"
+  }
+}

@@ -1,0 +1,104 @@
+import ChildInput
+import ClusterModel
+import Foundation
+import Subprocess
+import SystemPackage
+
+/// Runs lego 4.9 or later, unprivileged, in a directory in memory that lasts for one order.
+package struct Lego: ACMEClient {
+  private struct Exit {
+    var isSuccess: Bool
+    var output: String
+  }
+
+  private static let searchPath = ["/usr/local/bin", "/usr/bin", "/bin"]
+  /// Debian reserves this id, so no other process can read lego's environment, as one of `nobody` could.
+  private static let user: UInt32 = 65533
+  private static let mostBytes = 64 << 10
+  private let clock: any Clock<Duration>
+
+  /// Also removes the files of an order that a killed daemon left.
+  package init(clock: any Clock<Duration> = .continuous) {
+    self.clock = clock
+    _ = PrivateDirectory(for: "lego")
+  }
+
+  /// Nil when lego is not installed.
+  package static var program: String? {
+    searchPath.map { "\($0)/lego" }.first(where: FileManager.default.isExecutableFile)
+  }
+
+  package var isInstalled: Bool { Self.program != nil }
+
+  package func order(_ order: LegoOrder) async throws -> OrderResult {
+    // Some DNS providers take most of an hour to publish a record.
+    let limit = Duration.seconds(order.dns == nil ? 180 : 5400)
+    do {
+      return try await withDeadline(limit, clock: clock) { try await perform(order) }
+    } catch is DeadlineExceeded {
+      throw OrderError(.other, "lego did not finish in \(DurationText.format(limit))")
+    }
+  }
+
+  private func perform(_ order: LegoOrder) async throws -> OrderResult {
+    // Debian's build reports its version as "dev". Version 5 moved the options behind the command.
+    let help = try await run(["run", "--help"], in: "/", environment: [:])
+    let command = LegoCommand(order: order, isVersion5: help.output.contains("--domains"))
+    do {
+      return try await run(command.run, of: command, files: command.files.merging(command.accountFiles) { $1 }) {
+        .issued(chain: try read("\($0)/\(command.result).crt"), key: try read("\($0)/\(command.result).key"))
+      }
+    } catch let error as OrderError where error.cause == .unregistered && command.isVersion5 {
+      // Version 5 registers only keys that it has made itself.
+      return try await run(command.register, of: command, files: command.files) {
+        .registered(accountKey: try read("\($0)/\(command.accountKey)"))
+      }
+    }
+  }
+
+  private func run(
+    _ arguments: [String], of command: LegoCommand, files: [String: String],
+    collect: (_ directory: String) throws -> OrderResult
+  ) async throws -> OrderResult {
+    let directory = PrivateDirectory(for: "lego")
+    defer { directory.remove() }
+    for (name, text) in files { try directory.write(Array(text.utf8), as: name) }
+    if geteuid() == 0 { try directory.setOwner(Self.user) }
+    let environment = command.environment(inheriting: ProcessInfo.processInfo.environment)
+    let exit = try await run(arguments, in: directory.path, environment: environment)
+    guard exit.isSuccess else { throw OrderError(output: exit.output, of: command.order) }
+    return try collect(directory.path)
+  }
+
+  private func run(_ arguments: [String], in directory: String, environment: [String: String]) async throws -> Exit {
+    guard let program = Self.program else { throw OrderError(.legoMissing) }
+    let identity = geteuid() == 0 ? ["--reuid=\(Self.user)", "--regid=\(Self.user)", "--clear-groups"] : []
+    let command = identity + ["--no-new-privs", "--pdeathsig", "KILL", program] + arguments
+    var variables: [Environment.Key: String] = ["PATH": Self.searchPath.joined(separator: ":")]
+    for (name, value) in environment { variables[Environment.Key(stringLiteral: name)] = value }
+    var platform = PlatformOptions()
+    platform.createSession = true
+    var output: [UInt8] = []
+    let result = try await Subprocess.run(
+      .name("setpriv"), arguments: Arguments(command), environment: .custom(variables),
+      workingDirectory: FilePath(directory), platformOptions: platform, input: .none, output: .sequence,
+      error: .combinedWithOutput
+    ) { execution in
+      for try await buffer in execution.standardOutput {
+        output = (output + buffer.withUnsafeBytes { Array($0) }).suffix(Self.mostBytes)
+      }
+    }
+    // A certificate that arrived just before a cancellation is kept.
+    if !result.terminationStatus.isSuccess { try Task.checkCancellation() }
+    return Exit(isSuccess: result.terminationStatus.isSuccess, output: String(decoding: output, as: UTF8.self))
+  }
+
+  private func read(_ path: String) throws -> String {
+    guard let file = try? FileDescriptor.open(path, .readOnly, options: [.noFollow, .nonBlocking, .closeOnExec]) else {
+      throw OrderError(.other, "lego reported success, but did not write \(URL(filePath: path).lastPathComponent)")
+    }
+    var bytes = [UInt8](repeating: 0, count: Self.mostBytes)
+    let count = try file.closeAfter { try bytes.withUnsafeMutableBytes { try file.read(into: $0) } }
+    return String(decoding: bytes[..<count], as: UTF8.self)
+  }
+}

@@ -1,0 +1,54 @@
+import ClusterModel
+
+/// The arguments, variables and files of an order. Paths are relative to lego's working directory.
+struct LegoCommand {
+  let order: LegoOrder
+  let isVersion5: Bool
+
+  private var common: [String] {
+    ["--path=.", "--accept-tos", "--server=\(order.settings.acmeServer)", "--email=\(order.settings.email)"]
+  }
+
+  var run: [String] {
+    let options = common + order.names.map { "--domains=\($0)" } + challenge
+    return isVersion5 ? ["run"] + options : options + ["run"]
+  }
+
+  var register: [String] { ["accounts", "register"] + common }
+
+  private var challenge: [String] {
+    // Nothing serves the web root: every node computes the answer. This way lego opens no port.
+    guard let dns = order.dns else { return ["--http", "--http.webroot=."] }
+    let options = ["--dns=\(dns.provider)"] + dns.resolvers.map { "--dns.resolvers=\($0)" }
+    guard dns.skipsPropagationCheck else { return options }
+    return options
+      + (isVersion5 ? ["--dns.propagation.disable-ans", "--dns.propagation.disable-rns"] : ["--dns.disable-cp"])
+  }
+
+  /// Only the proxy settings come from the daemon.
+  func environment(inheriting daemon: [String: String]) -> [String: String] {
+    var variables = daemon.filter { ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].contains($0.key.uppercased()) }
+    variables.merge(order.variables) { $1 }
+    if !order.settings.acmeCA.isEmpty { variables["LEGO_CA_CERTIFICATES"] = "ca.pem" }
+    return variables
+  }
+
+  var files: [String: String] { ["ca.pem": order.settings.acmeCA] }
+
+  /// lego finds the account by its key, so the key is all that has to be stored.
+  var accountFiles: [String: String] {
+    var files = [accountKey: order.accountKey]
+    if isVersion5 { files["\(account)/account.json"] = #"{"email": "\#(order.settings.email)"}"# }
+    return files
+  }
+
+  var accountKey: String { "\(account)/\(isVersion5 ? "" : "keys/")\(order.settings.email).key" }
+
+  /// Without the extension.
+  var result: String { "certificates/" + (order.names.first ?? "").replacing("*", with: "_") }
+
+  private var account: String {
+    let host = order.settings.acmeServer.dropFirst("https://".count).prefix { !"/?#".contains($0) }
+    return "accounts/\(host.replacing(":", with: "_"))/\(order.settings.email)"
+  }
+}

@@ -1,0 +1,69 @@
+import ClusterModel
+
+/// Why an order failed.
+package struct OrderError: Error, Equatable {
+  package enum Cause: String, Sendable, CaseIterable {
+    case dns
+    case port80 = "port-80"
+    case wrongServer = "wrong-server"
+    case caa
+    case nameRejected = "name-rejected"
+    case rateLimited = "rate-limited"
+    case acmeServer = "acme-server"
+    case account
+    case unregistered
+    case dnsProvider = "dns-provider"
+    case dnsRecord = "dns-record"
+    case secret
+    case legoMissing = "lego-missing"
+    case interrupted
+    case other
+  }
+
+  package let cause: Cause
+  /// It has no credentials.
+  package let detail: String
+
+  package init(_ cause: Cause, _ detail: String = "") {
+    self.cause = cause
+    self.detail = detail.clipped(toBytes: 600)
+  }
+
+  /// From what lego printed before it failed.
+  init(output: String, of order: LegoOrder) {
+    // The last log entry is the error. It may have several lines.
+    let lines = output.split(whereSeparator: \.isNewline)
+    let time = /\d{4}[\/-]\d\d[\/-]\d\d[ T]\S+\s/
+    let start = lines.lastIndex { $0.prefixMatch(of: time) != nil } ?? 0
+    var text = String(lines[start...].joined(separator: " ").trimmingPrefix(time))
+    let cause = Self.cause(of: text.lowercased(), usesDNS: order.dns != nil)
+    // Providers quote their requests. A value in a URL is encoded, so logins and queries go as a whole.
+    for (name, value) in order.variables.sorted(by: { $0.value.count > $1.value.count }) where value.count > 3 {
+      text.replace(value, with: "$\(name)")
+    }
+    text.replace(/:\/\/[^\/\s]*@/, with: "://")
+    text.replace(/\?[^\s"]+/, with: "?...")
+    if let preamble = text.firstRange(of: "had a problem:") { text.removeSubrange(..<preamble.upperBound) }
+    self.init(cause, text.split(whereSeparator: \.isWhitespace).joined(separator: " "))
+  }
+
+  /// The problem types are those of RFC 8555, 6.7.
+  private static func cause(of text: String, usesDNS: Bool) -> Cause {
+    switch text.firstMatch(of: /urn:ietf:params:acme:error:([a-z]+)/)?.1 {
+    case "ratelimited": return .rateLimited
+    case "accountdoesnotexist": return .unregistered
+    case _ where text.contains("get directory at"): return .acmeServer
+    case "invalidcontact", "invalidemail", "unsupportedcontact", "externalaccountrequired": return .account
+    case .some where text.contains("complete registration"): return .account
+    case "caa": return .caa
+    case "rejectedidentifier", "unsupportedidentifier": return .nameRejected
+    case "dns": return usesDNS ? .dnsRecord : .dns
+    case "connection":
+      // Some servers report a failed lookup as a failed connection.
+      return ["could not resolve", "while resolving", "no such host"].contains { text.contains($0) } ? .dns : .port80
+    case "unauthorized", "incorrectresponse", "tls": return usesDNS ? .dnsRecord : .wrongServer
+    case nil where usesDNS: return text.contains("time limit exceeded") ? .dnsRecord : .dnsProvider
+    default: return .other
+    }
+  }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import Crypto
+import Lego
+import Logging
+
+/// The leader's loop that makes the orders of `OrderPlanner`.
+actor CertificateLoop {
+  static let step = Duration.seconds(2)
+
+  private let store: ClusterStore
+  private let term: UInt64?
+  private let sealer: SecretSealer
+  private let client: any ACMEClient
+  private let connected: @Sendable () async -> Set<NodeID>
+  private let clock: any Clock<Duration>
+  private let logger: Logger
+  private var gate = ChallengeGate()
+  private var running: Set<IngressCertificate.ID> = []
+
+  /// - Parameter connected: the workers that have a session.
+  init(
+    store: ClusterStore, term: UInt64?, sealer: SecretSealer, client: any ACMEClient,
+    connected: @escaping @Sendable () async -> Set<NodeID>, clock: any Clock<Duration> = .continuous, logger: Logger
+  ) {
+    self.store = store
+    self.term = term
+    self.sealer = sealer
+    self.client = client
+    self.connected = connected
+    self.clock = clock
+    self.logger = logger
+  }
+
+  /// Until cancelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      var backoff = ExponentialBackoff(Self.step...(.seconds(60)))
+      while (try? await clock.sleep(for: backoff.next())) != nil {
+        do {
+          for order in try await plan() {
+            running.insert(order.certificate.id)
+            group.addTask { await self.perform(order) }
+          }
+          backoff.reset()
+        } catch {
+          if !Task.isCancelled { logger.warning("certificate.not-planned", metadata: ["reason": "\(error)"]) }
+        }
+      }
+    }
+  }
+
+  private func plan() async throws -> [StartedOrder] {
+    if store.view.cluster?.ingress == nil, store.view.acmeAccount == nil { return [] }
+    try await store.update(in: term) {
+      try $0.reconcileCertificates(running: running, sealer: sealer, now: store.now())
+    }
+    let nodes = await connected()
+    gate.observe(store.view, connected: nodes, after: Self.step)
+    let hasLego = client.isInstalled
+    return try await store.update(in: term) {
+      try $0.startOrders(proxiesAnswer: gate.isOpen, hasLego: hasLego, now: store.now())
+    }
+  }
+
+  private func perform(_ order: StartedOrder) async {
+    defer { running.remove(order.certificate.id) }
+    var fields: Logger.Metadata = ["name": "\(order.certificate.name)"]
+    logger.info("certificate.ordering", metadata: fields)
+    let result: Result<IssuedCertificate, OrderError>
+    do {
+      result = .success(try await withCancellation(when: { await self.obsolete(order) }, { try await self.get(order) }))
+    } catch {
+      if Task.isCancelled { return }
+      result = .failure(error as? OrderError ?? OrderError(.other, "\(error)"))
+    }
+    // A certificate that is not stored would have to be ordered again.
+    while (try? await store.update(in: term) { try $0.finish(order, with: result, now: store.now()) }) == nil {
+      guard (try? await clock.sleep(for: Self.step)) != nil else { return }
+    }
+    guard case .failure(let error) = result else { return logger.notice("certificate.issued", metadata: fields) }
+    fields["cause"] = "\(error.cause.rawValue)"
+    logger.warning("certificate.not-issued", metadata: fields)
+  }
+
+  /// Returns when the certificate is deleted, or its settings change.
+  private nonisolated func obsolete(_ order: StartedOrder) async -> any Error {
+    _ = await store.until({ $0.changes.contains { $0.kind != .task } }) { view in
+      view.certificates[order.certificate.id].map(view.orderInputs) != order.inputs
+    }
+    return OrderError(.interrupted)
+  }
+
+  private nonisolated func get(_ order: StartedOrder) async throws -> IssuedCertificate {
+    let key = String(decoding: try sealer.keys().open(order.account.sealedKey, for: .acmeAccountKey), as: UTF8.self)
+    var request = LegoOrder(names: order.certificate.names, settings: order.settings, accountKey: key)
+    request.dns = order.certificate.dns
+    do {
+      if let dns = request.dns { request.variables = try sealer.variables(of: dns, in: store.view) }
+    } catch let error as WarrenError {
+      throw OrderError(.secret, error.message)
+    }
+    switch try await client.order(request) {
+    case .issued(let chain, let key):
+      let bundle = try CertificateBundle(chain: Array(chain.utf8), key: Array(key.utf8))
+      var issued = try bundle.sealed(by: sealer, in: store.view, now: store.now())
+      guard Set(issued.names).isSuperset(of: request.names) else {
+        throw OrderError(.other, "the server issued a certificate for other names: \(issued.names.abridgedList)")
+      }
+      issued.server = order.settings.acmeServer
+      return issued
+    case .registered(let accountKey):
+      let key = try P256.Signing.PrivateKey(pemRepresentation: accountKey)
+      try await store.update(in: term) { try $0.setAccountKey(key, email: order.settings.email, sealer: sealer) }
+      throw OrderError(.interrupted)
+    }
+  }
+}

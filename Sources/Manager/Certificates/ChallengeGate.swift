@@ -1,0 +1,38 @@
+import ClusterModel
+import ClusterStore
+
+/// Holds HTTP orders back until the proxies can answer a challenge, which may arrive at any of them.
+struct ChallengeGate {
+  private enum Proxies { case noneReady, someReady, allReady }
+
+  private var proxies = Proxies.noneReady
+  private var thumbprint: String?
+  private var age = Duration.zero
+
+  /// The short wait is for the thumbprint to arrive and the floating address to come up. The long one ends, because
+  /// one broken proxy must not stop renewals.
+  var isOpen: Bool {
+    thumbprint != nil && proxies != .noneReady && age >= .seconds(proxies == .allReady ? 6 : 60)
+  }
+
+  /// - Parameter connected: the nodes that have a session, and so have been sent the thumbprint.
+  mutating func observe(_ view: StoreView, connected: Set<NodeID>, after step: Duration) {
+    let tasks = view.proxyTasks
+    let ready = connected.intersection(tasks.filter(\.status.isServing).compactMap(\.nodeID))
+    let isComplete = ready.isSuperset(of: tasks.compactMap(\.nodeID))
+    let current: Proxies = ready.isEmpty ? .noneReady : isComplete ? .allReady : .someReady
+    age = current == proxies && thumbprint == view.acmeAccount?.thumbprint ? age + step : .zero
+    proxies = current
+    thumbprint = view.acmeAccount?.thumbprint
+  }
+}
+
+extension StoreView {
+  /// Those that should run, on nodes that are up.
+  var proxyTasks: [ClusterTask] {
+    guard let proxy = ingressProxy else { return [] }
+    return tasks(ofService: proxy.id).filter {
+      $0.desiredState == .running && $0.nodeID.flatMap { node($0) }?.state == .ready
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import ClusterModel
+import Lego
+
+/// Let's Encrypt's rate limits, which are applied to every server, and the backoff after failures.
+enum OrderLimits {
+  private static let hour = Duration.seconds(3600)
+  private static let accountWindow = hour * 3
+
+  /// The time before which an order for these names could exceed a limit.
+  static func earliest(for names: [String], at server: String, after orders: [ACMEAccount.Order]) -> Timestamp {
+    func opening(of orders: [ACMEAccount.Order], limit: Int, window: (ACMEAccount.Order) -> Duration) -> Timestamp {
+      orders.count < limit ? .epoch : orders.map { $0.startedAt + window($0) }.sorted(by: >)[limit - 1]
+    }
+    let orders = orders.filter { $0.server == server }
+    let duplicates = orders.filter { $0.lifetime != nil && $0.names == names.sorted() }
+    var earliest = opening(of: orders, limit: 300) { _ in accountWindow }
+    earliest = max(earliest, opening(of: duplicates, limit: 5, window: duplicateWindow))
+    for name in names {
+      let failed = orders.filter { $0.lifetime == nil && $0.names.contains(name) }
+      earliest = max(earliest, opening(of: failed, limit: 5) { _ in hour })
+    }
+    return earliest
+  }
+
+  static func stillCounts(_ order: ACMEAccount.Order, at now: Timestamp) -> Bool {
+    now < order.startedAt + max(accountWindow, duplicateWindow(order))
+  }
+
+  /// A week, unless the certificate lives shorter: a private server's may need several renewals a day.
+  private static func duplicateWindow(_ order: ACMEAccount.Order) -> Duration {
+    min(hour * 168, max(order.lifetime ?? .zero, .seconds(30)))
+  }
+
+  /// The first hour has four attempts, which leaves one for the user who has just corrected the cause.
+  /// - Parameter lifetime: of the certificate that is to be renewed.
+  static func backoff(after failure: OrderFailure, lifetime: Duration?) -> Duration {
+    let steps: [Duration] = [.seconds(30), .seconds(300), .seconds(1200), hour, hour * 2, hour * 4]
+    // Let's Encrypt pauses a name that fails more than once a day for long.
+    var delay = failure.count > 40 ? hour * 24 : steps[min(max(failure.count, 1), steps.count) - 1]
+    if let lifetime { delay = min(delay, max(lifetime / 24, steps[0])) }
+    switch failure.knownCause {
+    case .rateLimited: return max(delay, hour)
+    case .acmeServer: return min(delay, .seconds(600))
+    default: return delay
+    }
+  }
+}
+
+extension OrderFailure {
+  var knownCause: OrderError.Cause { OrderError.Cause(rawValue: cause) ?? .other }
+}

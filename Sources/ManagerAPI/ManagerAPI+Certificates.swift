@@ -1,0 +1,76 @@
+import ClusterModel
+import ClusterStore
+import FoundationEssentials
+package import GRPCCore
+import Manager
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+extension ManagerAPI {
+  package func addCertificate(
+    request: Warren_V1_AddCertificateRequest, context: ServerContext
+  ) async throws -> Warren_V1_AddCertificateResponse {
+    let dns = request.hasDns ? DNSChallenge(wire: request.dns) : nil
+    let id = try await changeCertificate("AddCertificate", requestID: request.requestID) {
+      try $0.addCertificate(names: request.names, dns: dns, sealer: sealer)
+    }
+    return try .with { $0.certificate = try store.view.certificateStatus(id, now: store.now()) }
+  }
+
+  package func importCertificate(
+    request: Warren_V1_ImportCertificateRequest, context: ServerContext
+  ) async throws -> Warren_V1_ImportCertificateResponse {
+    var response = Warren_V1_ImportCertificateResponse()
+    let id = try await changeCertificate("ImportCertificate", requestID: request.requestID) {
+      let result = try $0.importCertificate(
+        chain: Array(request.chain), key: Array(request.key), sealer: sealer, now: store.now())
+      response.warnings = result.warnings
+      return result.id
+    }
+    response.certificate = try store.view.certificateStatus(id, now: store.now())
+    return response
+  }
+
+  package func listCertificates(
+    request: Warren_V1_ListCertificatesRequest, context: ServerContext
+  ) async throws -> Warren_V1_ListCertificatesResponse {
+    let all = try await currentView().certificateStatuses(now: store.now())
+    let (page, next) = try Pager(request.page).page(all, by: \.name) { $0 }
+    return .with {
+      $0.certificates = page
+      $0.nextPageToken = next
+    }
+  }
+
+  package func renewCertificate(
+    request: Warren_V1_RenewCertificateRequest, context: ServerContext
+  ) async throws -> Warren_V1_RenewCertificateResponse {
+    let id = try await changeCertificate("RenewCertificate", requestID: request.requestID) {
+      try $0.requestOrder(of: request.name, now: store.now())
+    }
+    return try .with { $0.certificate = try store.view.certificateStatus(id, now: store.now()) }
+  }
+
+  package func deleteCertificate(
+    request: Warren_V1_DeleteCertificateRequest, context: ServerContext
+  ) async throws -> Warren_V1_DeleteCertificateResponse {
+    let id = try await changeCertificate("DeleteCertificate", requestID: request.requestID) {
+      try $0.deleteCertificate(request.name, force: request.force, now: store.now())
+    }
+    return .with { $0.id = id }
+  }
+
+  /// Makes the change once for a request id.
+  /// - Returns: the certificate's id.
+  private func changeCertificate(
+    _ method: String, requestID: String, _ change: (inout StoreTransaction) throws -> IngressCertificate.ID
+  ) async throws -> String {
+    try await store.update { transaction in
+      if let record = try transaction.outcome(of: method, requestID: requestID) { return record.objectID }
+      let id = try change(&transaction).rawValue
+      try transaction.remember(method, requestID: requestID, object: id)
+      return id
+    }
+  }
+}
