@@ -8,18 +8,8 @@ struct DirectCopy {
   let group: StandbyGroup
   let target: NodeID
 
-  /// After a longer pass, so much may have changed that another one shortens the stop.
-  private static let longPass = Duration.seconds(10)
-  private static let mostPasses = 3
-
   /// While the services run.
-  func sendMost() async throws {
-    for _ in 0..<Self.mostPasses {
-      let start = context.store.now()
-      try await sync(isFinal: false)
-      if context.store.now() - start < Self.longPass { return }
-    }
-  }
+  func sendMost() async throws { try await sync(isFinal: false) }
 
   /// Once the volumes are locked. The node itself waits for their writers to stop.
   func sendRest() async throws { try await sync(isFinal: true) }

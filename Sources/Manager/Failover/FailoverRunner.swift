@@ -37,9 +37,9 @@ struct FailoverRunner {
         [.unavailable, .conflict].contains(error.code)
         || ![plan.group.primary, plan.target].allSatisfy(context.nodes.isConnected)
       let mayRepeat = try isPassing && store.view.findOperation(id.rawValue).attempts < VolumeMover.mostAttempts
-      let stays = "the data stays on node \(plan.group.primary)"
-      let advice = "to use the standby as it is, shut that node down and run the command again"
-      throw WarrenError(mayRepeat ? .unavailable : .failedPrecondition, "\(error.message); \(stays); \(advice)")
+      var message = "the switchover failed, and the data stays on node \(plan.group.primary); \(error.message)"
+      if error.code == .dataLoss { message += "; to use the standby as it is, shut that node down and try again" }
+      throw WarrenError(mayRepeat ? .unavailable : .failedPrecondition, message)
     }
   }
 
