@@ -38,8 +38,9 @@ package struct Rsync: Codable, Equatable, Sendable {
   private var options: [String] {
     var block = Self.blockRange.lowerBound
     while block < Self.blockRange.upperBound, largestFileBytes / block > 1 << 20 { block *= 2 }
+    // The second X also copies the attributes that rsync itself uses, as in the volume of a backup server.
     return [
-      "--archive", "--hard-links", "--acls", "--xattrs", "--numeric-ids", "--modify-window=-1", "--inplace",
+      "--archive", "--hard-links", "--acls", "-XX", "--numeric-ids", "--modify-window=-1", "--inplace",
       "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=120", "--block-size=\(block)",
     ] + (makesHoles ? ["--sparse"] : [])
   }
