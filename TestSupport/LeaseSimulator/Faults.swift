@@ -7,6 +7,8 @@ struct Faults {
   private enum Kind: CaseIterable {
     case partition, isolation, oneWayCuts, kill, pause, powerCut, fullDisk, stalledPlans
     case election, newStandby, newMode, cancellation, command
+    // Sequences that chance would bring too rarely.
+    case siteRestart, repeatedPromotion, lostMachine, unsavedPlan
   }
 
   private let world: World
@@ -33,18 +35,47 @@ struct Faults {
       target.killDaemon()
       world.after(length, target.start)
     case .pause: target.pausedUntil = world.now + length
-    case .powerCut:
+    case .powerCut, .lostMachine:
       target.cutPower()
+      if kind == .lostMachine { world.workingLeader?.failOverByCommand() }
       world.after(length, target.start)
-    case .fullDisk: target.diskFullUntil = world.now + length
+    case .fullDisk:
+      for machine in world.random.chance(50) ? [target] : world.machines { machine.diskFullUntil = world.now + length }
     case .stalledPlans: target.plansStalledUntil = world.now + length
     case .election: world.elect()
+    case .unsavedPlan:
+      for machine in world.machines { machine.diskFullUntil = world.now + length + 1 }
+      world.after(length, restartSite)
+      fallthrough
     case .newStandby:
       let standby = world.random.pick(world.machines.filter { $0.id != world.group.primary })
       reconfigure { $0.standby = standby?.id }
     case .newMode: reconfigure { $0.isAutomatic = world.random.chance(60) }
     case .cancellation: world.workingLeader?.cancel()
     case .command: world.workingLeader?.failOverByCommand()
+    case .siteRestart: restartSite()
+    case .repeatedPromotion: repeatPromotion()
+    }
+  }
+
+  /// The two nodes of a recent plan lose the others, and have only their journals.
+  private func restartSite() {
+    let terms = world.random.pick(Array(world.log.suffix(3)))
+    let site = [terms?.primary, terms?.standby].compactMap(world.machine)
+    partition(site.reduce(0) { $0 | $1.bit })
+    for machine in site {
+      machine.killDaemon()
+      machine.start()
+    }
+  }
+
+  /// A promotion is cancelled and begun again, while both nodes are slow to learn of it.
+  private func repeatPromotion() {
+    world.workingLeader?.failOverByCommand()
+    world.after(world.time(upTo: 10)) {
+      for machine in world.machines { machine.plansStalledUntil = world.now + world.time(upTo: 40) }
+      world.workingLeader?.cancel()
+      world.workingLeader?.failOverByCommand()
     }
   }
 

@@ -83,7 +83,9 @@ package final class LeaseSimulation: SimulatedRun {
     // Stricter than a count of two: the new writer could start at any instant after the switch.
     let current = world.group.epoch
     for machine in world.machines {
-      if let epoch = machine.reachableEpoch, epoch < current, !world.unfencedEpochs.contains(epoch) { return .oneWriter }
+      if let epoch = machine.reachableEpoch, epoch < current, !world.unfencedEpochs.contains(epoch) {
+        return .oneWriter
+      }
     }
     return nil
   }

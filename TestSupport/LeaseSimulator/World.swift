@@ -67,11 +67,12 @@ final class World {
 
   func hasQuorum(_ manager: Machine) -> Bool { managers.count(where: manager.talks) * 2 > managers.count }
 
+  /// The old leader may take a while to notice.
   func elect() {
-    guard let winner = random.pick(managers.filter(hasQuorum)) else { return }
-    if let old = leader {
+    if let old = leader.take() {
       after(time(upTo: slowShare > 0 ? 60 : 2)) { if old.machine.leader === old { old.machine.leader = nil } }
     }
+    guard let winner = random.pick(managers.filter(hasQuorum)) else { return }
     leader = Leader(on: winner, in: self)
     winner.leader = leader
     note(.election, "\(winner.id)")
