@@ -42,9 +42,10 @@ package actor LeaderGrantor {
   private static func release(_ data: String, of id: TaskID, on node: NodeID, in view: StoreView) -> LeaseAnswer {
     guard let task = view.task(id), let binding = (task.volumes + task.paths).first(where: { $0.dataID == data })
     else { return .superseded }
-    guard let volume = view.volume(binding.volumeID) else { return task.desiredState == .running ? .granted : .refused }
-    guard volume.dataID == data, volume.nodeID == node, volume.superseded == nil else { return .superseded }
-    return view.standbyGroup(of: volume.id) == nil ? .granted : .refused
+    if let volume = view.volume(binding.volumeID) {
+      guard volume.dataID == data, volume.nodeID == node, volume.superseded == nil else { return .superseded }
+    }
+    return task.desiredState == .running && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
   }
 }
 

@@ -97,14 +97,23 @@ struct WorkerNode: Service {
     let backups = BackupReconciler(
       copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now }, logger: logger)
     let peers = PeerChannel(node: nodeID, logger: logger)
+    let grantor = StandbyGrantor(node: nodeID, journal: journal)
+    peers.answerRequests { group, bytes in await grantor.answer(bytes, inGroup: group) }
+    let fences = FenceKeeper(directory: network.configuration.runPath("fences"), logger: logger) { rules, container in
+      try await rules.write(in: network.namespacePath(container))
+    }
+    let leases = LeaseReconciler(
+      node: nodeID, path: "\(data)/leases.json", journal: journal, fences: fences, warnings: warnings, logger: logger,
+      askLeader: { try await session.askForLeases(nodeID, $0) },
+      askPeer: { try await peers.request($0, to: $1, in: $2) })
     let replication = ReplicationReconciler(
-      volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { _ in false })
+      volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { await leases.isFenced($0) })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
     let challenges = ChallengeResponder(namespace: { [network] in network.namespacePath($0) }, logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
-      images: ImageReconciler(runtime: runtime), volumes: volumes, copies: copies, backups: backups,
-      standbys: [peers, replication], catalog: catalog, ownPorts: ownPorts,
+      images: ImageReconciler(runtime: runtime), leases: leases, volumes: volumes, copies: copies, backups: backups,
+      standbys: [grantor, peers, replication], catalog: catalog, ownPorts: ownPorts,
       network: NetworkReconciler(
         .init(node: nodeID, filesDirectory: "\(data)/tasks"), network: network, cluster: routing, logger: logger),
       ingress: [ingress, challenges], address: address)
@@ -115,7 +124,7 @@ struct WorkerNode: Service {
       journal: journal, warnings: warnings, now: { .now }, logger: logger)
     operations = WorkerOperations(
       agent: agent, runtime: runtime, volumes: volumes, copies: copies, backups: backups, replicas: replication,
-      cluster: routing,
+      grantor: grantor, cluster: routing,
       prober: PortProber(node: nodeID, mesh: mesh, seeds: managers), address: address, now: { .now })
   }
 

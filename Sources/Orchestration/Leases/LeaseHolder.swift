@@ -30,7 +30,9 @@ package struct LeaseHolder: Sendable {
   package mutating func adoptWriter() { hasRunInThisBoot = true }
 
   /// - Parameter asked: the terms at `askedAt`, which is no later than when the request was sent.
-  package mutating func take(_ answer: LeaseAnswer, from role: LeaseGrantor.Role, asked: LeaseTerms, askedAt: Duration) {
+  package mutating func take(
+    _ answer: LeaseAnswer, from role: LeaseGrantor.Role, asked: LeaseTerms, askedAt: Duration
+  ) {
     guard asked.epoch == terms.epoch else { return }
     switch answer {
     case .refused: break

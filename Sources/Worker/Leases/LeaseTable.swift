@@ -7,8 +7,12 @@ struct LeaseTable {
     var plan: StandbyPlan
     var holder: LeaseHolder
 
-    func covers(_ data: String) -> Bool { plan.group.members.values.contains(data) }
-    func covers(_ task: ClusterTask) -> Bool { task.dataBindings.contains { covers($0.dataID) } }
+    func covers(_ use: LeasedData) -> Bool {
+      plan.group.members.values.contains(use.dataID)
+        || plan.volumes.contains { !$0.path.isEmpty && use.path.hasPrefix($0.path + "/") }
+    }
+
+    func covers(_ task: ClusterTask) -> Bool { task.dataBindings.contains { covers(LeasedData(task.id, $0)) } }
   }
 
   struct Verdict {
@@ -51,9 +55,8 @@ struct LeaseTable {
   }
 
   mutating func note(_ task: ClusterTask) {
-    for binding in task.dataBindings where isCovered(binding.dataID) {
-      leased.insert(LeasedData(task.id, dataID: binding.dataID))
-    }
+    let uses = task.dataBindings.map { LeasedData(task.id, $0) }.filter { isCovered($0) }
+    leased.formUnion(uses)
   }
 
   mutating func adopt(_ task: ClusterTask) {
@@ -69,32 +72,37 @@ struct LeaseTable {
 
   /// What only the leader can answer.
   func releaseRequests(running: Set<TaskID>) -> [LeaseRequest] {
-    leased.filter { !isCovered($0.dataID) && (running.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil) }
+    leased.filter { !isCovered($0) && (running.contains(TaskID($0.task)) || tasks[TaskID($0.task)] != nil) }
       .map { .release(task: TaskID($0.task), dataID: $0.dataID) }
   }
 
-  mutating func take(_ answer: LeaseAnswer, to request: LeaseRequest, from role: LeaseGrantor.Role, in round: LeaseRound) {
+  mutating func take(
+    _ answer: LeaseAnswer, to request: LeaseRequest, from role: LeaseGrantor.Role, in round: LeaseRound
+  ) {
     switch request {
     case .lease(let group, _):
       guard let asked = round.plans[group]?.group.leaseTerms else { return }
       leases[group]?.holder.take(answer, from: role, asked: asked, askedAt: round.askedAt)
     case .release(let task, let data):
-      let use = LeasedData(task, dataID: data)
+      guard let use = leased.first(where: { $0.task == task.rawValue && $0.dataID == data }) else { return }
       if answer == .superseded { superseded.insert(use) } else { superseded.remove(use) }
-      if answer == .granted, !isCovered(data) { leased.remove(use) }
+      if answer == .granted, !isCovered(use) { leased.remove(use) }
     }
   }
 
   func verdict(on task: ClusterTask, now: Duration) -> Verdict {
     let verdicts = task.dataBindings.flatMap { binding -> [Verdict] in
       let name = binding.path.isEmpty ? "volume \(binding.name)" : binding.path
-      let holders = leases.values.filter { $0.covers(binding.dataID) }.map(\.holder)
-      let use = LeasedData(task.id, dataID: binding.dataID)
-      guard holders.isEmpty, leased.contains(use) else { return holders.map { Self.verdict(of: $0, on: name, now: now) } }
+      let use = LeasedData(task.id, binding)
+      let held = leases.values.filter { $0.covers(use) }.map { Self.verdict(of: $0.holder, on: name, now: now) }
+      guard held.isEmpty, leased.contains(use) else { return held }
       if superseded.contains(use) { return [Self.supersededVerdict(name)] }
-      return [Verdict(fence: .unchanged, reasonToWait: "waiting for a manager to confirm that \(name) has not failed over")]
+      return [
+        Verdict(fence: .unchanged, reasonToWait: "waiting for a manager to confirm that \(name) has not failed over")
+      ]
     }
-    return Verdict(fence: verdicts.map(\.fence).min() ?? .absent, reasonToWait: verdicts.compactMap(\.reasonToWait).min())
+    return Verdict(
+      fence: verdicts.map(\.fence).min() ?? .absent, reasonToWait: verdicts.compactMap(\.reasonToWait).min())
   }
 
   private static func verdict(of holder: LeaseHolder, on name: String, now: Duration) -> Verdict {
@@ -114,7 +122,7 @@ struct LeaseTable {
     Verdict(fence: .closed, reasonToWait: "not started, because this node's copy of \(name) is superseded")
   }
 
-  private func isCovered(_ data: String) -> Bool { leases.values.contains { $0.covers(data) } }
+  private func isCovered(_ use: LeasedData) -> Bool { leases.values.contains { $0.covers(use) } }
 }
 
 extension ClusterTask {

@@ -4,9 +4,12 @@ import ClusterModel
 struct LeasedData: Hashable, Sendable, Codable {
   var task: String
   var dataID: String
+  /// Of a stack's relative path, which may lie inside a member of a group. Otherwise empty.
+  var path: String
 
-  init(_ task: TaskID, dataID: String) {
+  init(_ task: TaskID, _ binding: VolumeBinding) {
     self.task = task.rawValue
-    self.dataID = dataID
+    dataID = binding.dataID
+    path = binding.createsSubpath ? binding.path : ""
   }
 }

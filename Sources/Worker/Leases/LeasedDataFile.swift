@@ -2,7 +2,7 @@ import ClusterSecurity
 import FoundationEssentials
 import Logging
 
-/// Keeps `LeasedData` apart from the journal: when that is lost, tasks come back from their containers, but no plan does.
+/// Keeps `LeasedData` outside the journal. If that is lost, tasks come back from their containers, but plans do not.
 struct LeasedDataFile {
   private let file: PrivateFile
   private let logger: Logger

@@ -11,13 +11,14 @@ package struct ReconcilerList: NodeReconciler {
   /// The list of a real node.
   /// - Parameter parallelCreations: more than a few only compete for disk and processor.
   package init(
-    secrets: SecretReconciler, images: ImageReconciler, volumes: VolumeReconciler, copies: DataCopier? = nil,
+    secrets: SecretReconciler, images: ImageReconciler, leases: LeaseReconciler? = nil,
+    volumes: VolumeReconciler, copies: DataCopier? = nil,
     backups: BackupReconciler? = nil, standbys: [any NodeReconciler] = [],
     catalog: CatalogReconciler, ownPorts: OwnPortReconciler? = nil, network: NetworkReconciler,
     ingress: [any NodeReconciler] = [], address: AddressReconciler? = nil, parallelCreations: Int = 8
   ) {
     // A pull needs the registry login, and volumes need the image. What may wait long comes before the limit.
-    let waiting: [(any NodeReconciler)?] = [secrets, images, volumes, copies, backups, catalog, ownPorts]
+    let waiting: [(any NodeReconciler)?] = [secrets, images, leases, volumes, copies, backups, catalog, ownPorts]
     // The floating address leaves before the network closes the proxy's ports.
     let last: [(any NodeReconciler)?] = [CreationLimit(parallelCreations), network, address]
     self.init(waiting.compactMap(\.self) + standbys + ingress + last.compactMap(\.self))

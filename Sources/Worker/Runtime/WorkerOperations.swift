@@ -12,6 +12,7 @@ package struct WorkerOperations: NodeOperations {
   private let copies: DataCopier
   package let backups: (any BackupOperations)?
   package let replicas: (any ReplicaOperations)?
+  package let leases: (any LeaseOperations)?
   private let cluster: ClusterRouting?
   private let prober: PortProber?
   private let address: AddressReconciler?
@@ -19,7 +20,8 @@ package struct WorkerOperations: NodeOperations {
 
   package init(
     agent: Agent, runtime: ContainerdRuntime, volumes: VolumeReconciler, copies: DataCopier,
-    backups: BackupReconciler? = nil, replicas: ReplicationReconciler? = nil, cluster: ClusterRouting?,
+    backups: BackupReconciler? = nil, replicas: ReplicationReconciler? = nil, grantor: StandbyGrantor? = nil,
+    cluster: ClusterRouting?,
     prober: PortProber? = nil, address: AddressReconciler? = nil, now: @escaping @Sendable () -> Timestamp
   ) {
     self.now = now
@@ -31,6 +33,7 @@ package struct WorkerOperations: NodeOperations {
     self.copies = copies
     self.backups = backups
     self.replicas = replicas
+    leases = grantor
     self.cluster = cluster
     self.prober = prober
     self.address = address
