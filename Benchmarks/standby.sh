@@ -57,7 +57,6 @@ start_database() {
   quietly postgres db data --constraint 'node.id!=h1'
   quietly run_in db pgbench -U postgres --initialize --scale $((mib / 15 + 1))
 }
-standby_is() { equal "$(volume data ".standbyStatus | $1")" true || { volume data .standbyStatus && return 1; }; }
 transactions() {
   sql db checkpoint
   run_in db pgbench -U postgres --no-vacuum --client 4 --time "$seconds" | awk '$1 == "tps" { print int($3) }'
@@ -69,7 +68,7 @@ measure_rate() {
   start_database
   before=$(transactions)
   quietly api volume update data --standby
-  quietly eventually 600 standby_is '.state == "ok"'
+  quietly eventually 600 standby_is data '.state == "ok"'
   copies=$(count_events replica.sent) failures=$(count_events replica.not-sent)
   with=$(transactions)
   copies=$(($(count_events replica.sent) - copies)) failures=$(($(count_events replica.not-sent) - failures))
@@ -84,7 +83,7 @@ measure_failover() {
   start_database
   quietly api volume update data --standby --failover auto
   for _ in 1 2 3; do
-    quietly eventually 600 standby_is .autoReady
+    quietly eventually 600 standby_is data .autoReady
     # No failover begins soon after the standby's node has connected.
     sleep 60
     from=$(node_of db) to=$(volume data .standbyStatus.nodeId)
