@@ -32,7 +32,7 @@ package struct IncomingTree: Sendable {
       while (try? CopyRoom(in: directory.path).requireReserve()) != nil {
         try await clock.sleep(for: Self.roomInterval)
       }
-      return WarrenError(.resourceExhausted, "no room for \(directory.name): the disk is nearly full; free some space")
+      return WarrenError(.resourceExhausted, "no room for \(directory.name): the disk is full; free some space")
     } _: {
       try await rsync.receive(into: directory, over: socket, mayChange: mayChange)
     }

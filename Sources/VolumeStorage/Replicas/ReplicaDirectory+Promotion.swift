@@ -35,7 +35,7 @@ extension ReplicaDirectory {
       throw WarrenError(.dataLoss, "cannot read \(manifestFile); delete its directory if you do not need the data")
     }
     try await finishPromotion()
-    if let contents = manifest.copy?.contents, !contents.isTemporary {
+    if let contents = manifest.copy?.contents, !contents.isTemporary, !hasPromoted(epoch: contents.epoch) {
       let volumes = contents.members.filter { $0.value.sizeBytes != nil }.mapValues { member in
         let words = member.name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
         var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + ["standby"]).joined(separator: "-"))
@@ -56,6 +56,12 @@ extension ReplicaDirectory {
       try Errno.check(rename(manifestFile, promotedFile))
       try VolumeDirectories.syncBlocking([path])
     }
+  }
+
+  /// In a switchover, the old primary may send one more copy before it learns of the promotion.
+  private func hasPromoted(epoch: UInt64) -> Bool {
+    guard let done = ReplicaManifest.read(promotedFile), done.copy?.contents.epoch == epoch else { return false }
+    return done.targets?.values.allSatisfy { directories.exists($0.dataID) } == true
   }
 
   private func move(to volumes: [String: VolumeCopy]) async throws {

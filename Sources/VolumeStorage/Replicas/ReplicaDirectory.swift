@@ -62,17 +62,17 @@ package struct ReplicaDirectory: Sendable {
     let directory = try directory(of: id, in: .incoming)
     try Self.makeDirectory(directory)
     let tree = OriginalData(ownPath: directory, name: name)
-    try await ThreadCancellation.run { cancellation in
-      let usage = try TreeUsage(of: try tree.open(), forbidding: FileStamp.Version.unknown.identity, cancellation)
-      let needed = max(sizeBytes, 0) - Int64(usage.bytes(exceptOn: nil))
-      let room = Int64(try CopyRoom(in: directory).bytes)
-      if needed <= room { return }
-      throw WarrenError(
-        .resourceExhausted,
-        "no room for \(name): it needs \(ByteCount.text(needed)), and the disk can spare \(ByteCount.text(room)); "
-          + "free some space or choose another node")
+    let present = try await ThreadCancellation.run {
+      try TreeUsage(of: try tree.open(), forbidding: FileStamp.Version.unknown.identity, $0).bytes(exceptOn: nil)
     }
-    return IncomingTree(tree)
+    let needed = max(sizeBytes, 0) - Int64(present)
+    let room = Int64(try CopyRoom(in: directory).bytes)
+    if needed <= room { return IncomingTree(tree) }
+    let advice = await directories.trash.advice() ?? "free some space or choose another node"
+    throw WarrenError(
+      .resourceExhausted,
+      "no room for \(name): it needs \(ByteCount.text(needed)), and the disk is full after \(ByteCount.text(room)); "
+        + advice)
   }
 
   package func setSyncBase(_ base: FileTree, of id: String) async throws {

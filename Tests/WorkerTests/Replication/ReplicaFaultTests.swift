@@ -92,6 +92,13 @@ import Testing
     try await pair.expectPromotion()
   }
 
+  @Test func aCopyAfterAPromotionLeavesNothingInTheTrash() async throws {
+    try await pair.promote()
+    try await pair.copy()
+    await pair.b.replication.leave()
+    #expect(try await pair.shell("ls b") == "new\n")
+  }
+
   @Test func aReceiverThatWasRolledBackIsComparedAgain() async throws {
     try await pair.shell("cp -a b/g.replica saved; head -c 1M /dev/urandom >source/f; touch -r earlier/f source/f")
     try await pair.copy()
