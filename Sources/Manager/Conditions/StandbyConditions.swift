@@ -5,6 +5,8 @@ import ClusterStore
 enum StandbyConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     StandbyStatus.all(in: inputs.view, reports: inputs.replicas, now: inputs.now).flatMap { status -> [Condition] in
+      // `FailoverConditions` reports a primary that is down.
+      guard inputs.view.isReady(status.group.primary) else { return [] }
       let records = status.placement.records
       guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
       return [copy(status, name, inputs), failover(status, name, inputs)].compactMap(\.self).map { found in
@@ -29,14 +31,11 @@ enum StandbyConditions {
     case .old: summary = "the standby of volume \(name) is \(DurationText.format(age)) old"
     }
     let isTooOld = status.state == .old && age > status.group.policy.maxLoss
-    let canTakeOver = status.replica != nil && inputs.view.isStranded(status.group)
     var condition = Condition(
       "standby-\(status.state.rawValue)", isTooOld ? .critical : .warning, ConditionSubject("volume", name),
       incident: "standby", since: status.state == .old ? inputs.now + (status.oldAfter - age) : inputs.now,
       summary: "\(summary): \(status.cause)",
-      nextStep: canTakeOver
-        ? "bring its node back, or run 'warren volume failover \(name)'; \(StandbyPolicy.lossWarning)"
-        : "warren volume inspect \(name)")
+      nextStep: "warren volume inspect \(name)")
     condition.detail = status.report?.problem ?? ""
     return condition
   }

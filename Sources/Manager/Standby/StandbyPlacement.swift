@@ -104,6 +104,7 @@ struct StandbyPlacement {
       for mount in spec.task.container.mounts {
         let used = user.uses.filter { $0.target == mount.target }.map(\.record)
         if used.contains(where: { $0.obstacleToStandby == nil || $0.options.isShared }) { continue }
+        if used.first?.options.type == "tmpfs" { continue }
         guard let name = mount.dataPath ?? used.first?.name else { continue }
         if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
         // A path that every node has gets no record, and one that several have does not pin.
@@ -118,6 +119,12 @@ struct StandbyPlacement {
     if let service = services.first(where: { usesHostNetwork($0.spec.task) }) {
       return "\(service.spec.name) uses the host's network, where it cannot be fenced; publish its ports instead"
     }
+    let names = Set(services.map { $0.spec.name.lowercased() })
+    let joiners = view.services.filter { !$0.deleting && names.contains($0.spec.task.networkOf.lowercased()) }
+    if let service = (services + joiners).first(where: { canRemoveFence($0.spec.task) }) {
+      return "\(service.spec.name) cannot be fenced, because a container in its network namespace is privileged or "
+        + "has NET_ADMIN, and could remove the fence; take that right away"
+    }
     if let tie { return "\(tie); keep all of its data in volumes or relative paths, in a replicated service" }
     let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
     guard let home = homes.first, !homes.contains(where: view.quorumSurvives) else { return nil }
@@ -127,13 +134,23 @@ struct StandbyPlacement {
 
   /// A task of an earlier revision, or a one-off command, that no fence would stop.
   var unfencedTask: String? {
-    view.tasks(using: records).first { usesHostNetwork($0.spec) }
-      .map { "\($0.displayName) still runs on the host's network" }
+    view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
+      .map { "\($0.displayName) still runs with the host's network or NET_ADMIN" }
   }
 
-  private func usesHostNetwork(_ task: TaskSpec) -> Bool {
-    // The limit ends a cycle.
-    sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8).contains { $0.network == .host }
+  private func usesHostNetwork(_ task: TaskSpec) -> Bool { withOwners(task).contains { $0.network == .host } }
+
+  /// The fence is a rule inside the network namespace, and VPN clients flush those.
+  private func canRemoveFence(_ task: TaskSpec) -> Bool {
+    withOwners(task).map(\.container).contains { container in
+      let added = container.capAdd.map { $0.uppercased().replacing("CAP_", with: "") }
+      return container.options.isPrivileged || added.contains("NET_ADMIN") || added.contains("ALL")
+    }
+  }
+
+  /// The task, and those whose network it joins. The limit ends a cycle.
+  private func withOwners(_ task: TaskSpec) -> [TaskSpec] {
+    Array(sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8))
   }
 }
 
