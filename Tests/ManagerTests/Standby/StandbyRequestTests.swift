@@ -1,0 +1,81 @@
+import ClusterModel
+import Testing
+import WarrenAPI
+import WarrenProto
+
+@testable import ClusterStore
+@testable import Manager
+
+@Suite struct StandbyRequestTests {
+  private let site: StandbySite
+
+  init() throws { site = try StandbySite() }
+
+  @Test func aChangeKeepsTheOtherSettingsOfTheGroup() throws {
+    try site.enable { $0.failover = .auto }
+    try site.enable("wal") { $0.interval = Duration.seconds(120).wire }
+    #expect(site.group?.policy.interval == .seconds(120))
+    #expect(site.group?.policy.failover == .auto)
+    site.refuses("maximum loss") { try site.enable { $0.maxLoss = Duration.seconds(60).wire } }
+  }
+
+  @Test func unfitNodesAreRefused() throws {
+    site.refuses("has the data itself") { try site.enable { $0.nodeID = "n1" } }
+    try site.deploy { $0.task.placement.constraints = ["node.id!=n2"] }
+    try site.node("n3") {
+      $0.roles = [.worker]
+      $0.description.featureLevel = .safeguards
+    }
+    site.refuses("may not run on node n2 (node.id!=n2), node n3 has a version") { try site.enable() }
+  }
+
+  @Test(arguments: ["host's network", "NET_ADMIN", "/srv/logs", "global service"])
+  func autoIsRefusedInEitherOrder(reason: String) throws {
+    func spoil(_ spec: inout ServiceSpec) {
+      switch reason {
+      case "host's network": spec.task.network = .host
+      case "NET_ADMIN": spec.task.container.capAdd = ["cap_net_admin"]
+      case "global service": spec.mode = .global
+      default: spec.task.container.mounts.append(Mount(kind: .bind, source: reason, target: "/logs"))
+      }
+    }
+    try site.enable { $0.failover = .auto }
+    site.refuses(reason) { try site.deploy("second", ["wal"], spoil) }
+    try site.enable { $0.failover = .manual }
+    try site.deploy("second", ["wal"], spoil)
+    site.refuses(reason) { try site.enable { $0.failover = .auto } }
+  }
+
+  @Test func autoIsRefusedThroughAnotherServicesNetwork() throws {
+    try site.deploy("vpn", []) { $0.task.network = .host }
+    try site.deploy { $0.task.networkOf = "vpn" }
+    site.refuses("host's network") { try site.enable { $0.failover = .auto } }
+  }
+
+  @Test func aSingleManagerIsAvoidedAsTheStandby() throws {
+    for id: NodeID in ["n1", "n3"] { try site.node(id) { $0.roles = [.worker] } }
+    #expect(try site.enable { $0.failover = .auto } == "")
+    #expect(site.group?.standbyNode == "n3")
+    #expect(try site.enable { $0.nodeID = "n2" }.contains("stop while node n2 is away"))
+  }
+
+  @Test func theLaterOfFileAndCommandHolds() throws {
+    var policy = StandbyPolicy()
+    #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains(StandbyPolicy.lossWarning))
+    try site.update { try $0.removeStandby(of: "rows", force: false) }
+    #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains("stays as 'warren volume update' set it"))
+    #expect(site.group == nil)
+    policy.interval = .seconds(5)
+    try site.deploy { $0.standbys["/rows"] = policy }
+    #expect(site.group?.policy == policy)
+    #expect(try site.deploy().contains("no longer has a standby"))
+    #expect(site.group == nil)
+  }
+
+  @Test func anotherUserDoesNotEndTheStandbyOfAStackThatIsDown() throws {
+    try site.deploy { $0.standbys["/rows"] = StandbyPolicy() }
+    site.view.remove(try #require(site.view.service("db")))
+    try site.deploy("repair", ["rows"])
+    #expect(site.group?.volumeIDs == ["rows", "wal"])
+  }
+}
