@@ -16,6 +16,7 @@ struct AgentFixture: Sendable {
   /// Come after the secrets, and before the image and the network.
   var reconcilers: [any NodeReconciler] = []
   var engineLooks: (whileWell: Duration, whileIll: Duration)?
+  var warnings: TaskWarnings?
   let directory = "\(NSTemporaryDirectory())/warren-worker-\(UUID().uuidString)"
 
   var journalPath: String { "\(directory)/worker.sqlite" }
@@ -61,7 +62,8 @@ struct AgentFixture: Sendable {
     let secrets = SecretReconciler(directory: "\(directory)/mounts", logger: logger)
     return Agent(
       configuration: configuration, runtime: runtime, reconcilers: runtime.reconcilers(after: [secrets] + reconcilers),
-      session: manager, journal: try Journal(path: journalPath), clock: clock, now: { clock.timestamp }, logger: logger)
+      session: manager, journal: try Journal(path: journalPath), warnings: warnings ?? TaskWarnings(),
+      clock: clock, now: { clock.timestamp }, logger: logger)
   }
 
   func loseJournal() { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: journalPath + suffix) } }

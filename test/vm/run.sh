@@ -4,7 +4,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-all="install limits apparmor restart reboot power-cut volumes second-node firewall package"
+all="install limits apparmor restart reboot power-cut volumes fence second-node firewall package"
 
 refuse() {
   echo "error: $1" >&2

@@ -19,7 +19,21 @@ package actor FakeManager: ManagerSession {
   /// What must never happen, and did.
   package private(set) var violations: [String] = []
 
+  private var standbys: [StandbyPlan] = []
+
   package init() {}
+
+  private var completeState: Assignment {
+    var state = Assignment.complete(tasks, secrets: secrets)
+    state.standbys.updated = standbys
+    return state
+  }
+
+  /// Replaces the node's standby plans.
+  package func plan(_ plans: [StandbyPlan]) {
+    standbys = plans
+    stream?.yield(completeState)
+  }
 
   package func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {
     attempts += 1
@@ -29,7 +43,7 @@ package actor FakeManager: ManagerSession {
     let (stream, continuation) = AsyncThrowingStream<Assignment, any Error>.makeStream()
     self.stream?.finish()
     self.stream = continuation
-    continuation.yield(.complete(tasks, secrets: secrets))
+    continuation.yield(completeState)
     return stream
   }
 

@@ -1,0 +1,109 @@
+import ClusterModel
+import Foundation
+import NIOConcurrencyHelpers
+import TestKit
+import Testing
+
+@testable import Worker
+
+struct LeaseReconcilerTests {
+  @Test func aWriterStopsWithoutItsLeaseAndReturnsWhateverItsPolicy() async throws {
+    try await AgentFixture.with { node in
+      let site = LeaseFixture(node: node)
+      try await site.life { _ in
+        try await site.start(.auto)
+        #expect(site.timeLeft(of: "t-0") != nil)
+        site.answer.withLockedValue { $0 = nil }
+        try await eventually("it says why it waits") {
+          node.clock.advance(by: .seconds(1))
+          return await node.manager.status("t")?.message.hasPrefix("waiting for the lease on volume rows") == true
+        }
+        #expect(await node.engine.running.isEmpty)
+        #expect(await node.manager.status("t")?.lastExit?.isOwnFault == false)
+        site.answer.withLockedValue { $0 = .granted }
+        try await site.untilStatus { $0.state == .running }
+      }
+    }
+  }
+
+  @Test func aRestartExtendsNoFenceAndRemovesOneThatIsNotNeeded() async throws {
+    try await AgentFixture.with { node in
+      let site = LeaseFixture(node: node)
+      try await site.life { _ in try await site.start(.auto) }
+      site.answer.withLockedValue { $0 = nil }
+      node.clock.advance(by: .seconds(5))
+      let left = try #require(site.timeLeft(of: "t-0"))
+      try await site.life { _ in
+        await node.manager.assign(node.task("other"))
+        try await node.told(.running, of: "other")
+      }
+      #expect(site.timeLeft(of: "t-0") == left)
+      await node.manager.plan([LeaseFixture.plan(.manual)])
+      try await site.life { _ in try await eventually("the fence is gone") { site.timeLeft(of: "t-0") == nil } }
+    }
+  }
+
+  @Test func aPlanThatIsGoneFreesNoOldWriter() async throws {
+    try await AgentFixture.with { node in
+      let site = LeaseFixture(node: node)
+      site.answer.withLockedValue { $0 = nil }
+      await node.manager.plan([LeaseFixture.plan(.manual)])
+      await node.manager.assign(site.task)
+      try await site.life { _ in try await site.untilStatus { $0.message.contains("a manager or node n2") } }
+      await node.manager.plan([])
+      try await site.life { _ in
+        try await site.untilStatus { $0.message.hasPrefix("waiting for a manager to confirm") }
+      }
+      // The journal has no plan any more.
+      try await site.life { _ in
+        site.answer.withLockedValue { $0 = .superseded }
+        try await site.untilStatus { $0.message.hasSuffix("is superseded") }
+        #expect(await node.engine.running.isEmpty)
+        site.answer.withLockedValue { $0 = .granted }
+        try await site.untilStatus { $0.state == .running }
+      }
+    }
+  }
+
+  @Test(arguments: ["", "[{", "{}", "[{\"task\":1}]"])
+  func aDamagedListIsFilledFromThePlans(text: String) async throws {
+    try await AgentFixture.with { node in
+      let path = "\(node.directory)/leases.json"
+      try text.write(toFile: path, atomically: true, encoding: .utf8)
+      let site = LeaseFixture(node: node)
+      try await site.life { _ in try await site.start(.manual) }
+      let saved = try JSONDecoder().decode([LeasedData].self, from: Data(contentsOf: URL(filePath: path)))
+      #expect(saved.map(\.task) == ["t"])
+      #expect(site.timeLeft(of: "t-0") == nil)
+    }
+  }
+
+  @Test func aPathInsideAMemberNeedsItsLease() {
+    var plan = LeaseFixture.plan(.auto)
+    plan.volumes[0].path = "/srv/db"
+    var state = Assignment()
+    state.standbys.updated = [plan]
+    var table = LeaseTable(node: "n1", leased: [])
+    table.take(state, now: .zero)
+    for (path, goal) in [("/srv/db/wal", FenceGoal.closed), ("/srv/db2", .absent)] {
+      var task = ClusterTask.sample()
+      task.paths = [VolumeBinding(ClusterVolume(id: "p", path: path, on: "n1"), at: "/data", pins: true)]
+      task.paths[0].createsSubpath = true
+      #expect(table.verdict(on: task, now: .seconds(12)).fence == goal)
+    }
+  }
+
+  @Test func theStandbyConfirmsOnlyARevocationThatIsInItsJournal() async throws {
+    try await AgentFixture.with { node in
+      let journal = try Journal(path: node.journalPath)
+      let grantor = StandbyGrantor(node: "n2", journal: journal, clock: node.clock)
+      var state = Assignment()
+      state.standbys.updated = [LeaseFixture.plan(.auto) { $0.promotion = .init(operation: "o") }]
+      await grantor.take(state)
+      #expect(await grantor.grantorStatus(ofGroup: "g").revokedFor == nil)
+      try await journal.save(standbyPlans: state.standbys)
+      let status = await grantor.grantorStatus(ofGroup: "g")
+      #expect(status.revokedFor == "o" && status.remaining == .seconds(13))
+    }
+  }
+}
