@@ -2,6 +2,8 @@
 package struct PeerPort: Sendable {
   /// Only root can listen on it, and it is below the ports that NFS clients take.
   package static let number: UInt16 = 477
+  /// With this owner and `SO_REUSEPORT` its socket counts as a reservation, so a task can publish the same number.
+  package static let owner: UInt32 = PortReservations.owner
 
   private let comment: String
   private let rule: [String]

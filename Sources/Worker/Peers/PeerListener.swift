@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostNetwork
 import Sockets
 
 /// Accepts TCP connections on a thread of its own.
@@ -12,6 +13,7 @@ enum PeerListener {
   /// It listens until the reader of the stream is cancelled.
   static func arrivals(at address: RawAddress) throws -> AsyncStream<Arrival> {
     let listener = try Socket(AF_INET, .stream)
+    if fchown(listener.descriptor, PeerPort.owner, gid_t.max) == 0 { listener.set(SO_REUSEPORT, to: Int32(1)) }
     listener.set(SO_REUSEADDR, to: Int32(1))
     // After a boot, the journal is read before the node has its address.
     listener.set(IP_FREEBIND, level: Int32(IPPROTO_IP), to: Int32(1))

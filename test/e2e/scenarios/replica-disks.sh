@@ -13,6 +13,8 @@ done
 on h3 iptables -w -P INPUT DROP
 check "a standby behind a firewall" add_standby
 check "gets its copy" eventually 90 is_current
+check "the port can also be published afterwards" create later --constraint node.id==h2 --publish 477:80
+check "and leads to its service" eventually 30 on h1 curl -fsS -m 3 http://h2:477/cgi-bin/whoami
 doctor_says() { { w h3 doctor -o json || true; } | grep -- "$1"; }
 check "doctor still sees that the firewall drops probes" doctor_says ICMP
 on h3 iptables -w -P INPUT ACCEPT
