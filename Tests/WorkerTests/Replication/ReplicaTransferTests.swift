@@ -75,7 +75,7 @@ import Testing
     try await pair.sync(isFinal: false)
     await pair.expectFailure(.failedPrecondition, "no whole copy") { try await pair.promote() }
     try await pair.sync(isFinal: true)
-    #expect(try await pair.shell("find a b -name f") == "b/g.replica/incoming/v/data/f\n")
+    #expect(try await pair.shell("find . -name f ! -path ./source/f") == "./b/g.replica/incoming/v/data/f\n")
   }
 
   @Test func aSwitchoverWorksWhenThePrimarysDiskIsFull() async throws {
@@ -127,6 +127,15 @@ import Testing
         _ = try await pair.a.peers.request([], to: "b", in: plan)
       }
     }
+  }
+
+  @Test func theReceiverCannotOpenADevice() async throws {
+    let pair = try await ReplicationPair()
+    let script = "cd /volume; mknod zero c 1 5; head -c 1 zero >read 2>error || true"
+    let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
+    let jailed = try RsyncJail.arguments(.receiver, tree: tree, command: ["sh", "-c", script])
+    try await Program.run("env", ["PATH=/usr/bin:/usr/sbin", "setpriv"] + jailed, to: "run in the jail")
+    #expect(try await pair.shell("cat source/error").contains("Permission denied"))
   }
 
   @Test func theJailShowsOnlyTheTree() async throws {
