@@ -13,6 +13,16 @@ import Testing
     _ = users.add(.init(service: "admin", written: ["/srv/db2"], read: ["/srv/db"]), as: "admin")
   }
 
+  @Test func aMoveWaitsForWritersInsideItsDataAndNoticesLinksOutOfIt() {
+    var users = DataUsers()
+    _ = users.add(.init(service: "monitor", written: ["/"]), as: "m")
+    #expect(!users.hasWriter(within: ["/mnt/x"]))
+    _ = users.add(.init(service: "db", written: ["/mnt/x/db"], links: ["/srv/data/db": "/mnt/x/db"]), as: "d")
+    #expect(users.hasWriter(within: ["/mnt/x"]))
+    #expect(users.escapingMount(below: "/srv/data", real: "/srv/data") == "/srv/data/db")
+    #expect(users.escapingMount(below: "/srv/data", real: "/mnt/x") == nil)
+  }
+
   @Test func writersIncludeMountsAboveAndBelow() {
     #expect(users.writers(of: ["/srv/db"]) == ["db", "run", "above", "below"])
   }

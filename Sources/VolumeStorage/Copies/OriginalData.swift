@@ -11,11 +11,14 @@ package struct OriginalData: Sendable {
   package let name: String
   /// Without links.
   package let path: String
+  /// As the user gave it; nil for a directory of Warren's.
+  package private(set) var hostPath: String?
 
   /// Blocks.
   /// - Parameter hostPath: nil for a volume's own directory.
   init(_ id: String, name: String, hostPath: String?, in directories: VolumeDirectories) throws {
     self.name = name
+    self.hostPath = hostPath
     let given = try hostPath ?? directories.data(id)
     guard let real = Self.realPath(given) else {
       throw WarrenError(.dataLoss, "the data of \(name) is not at \(given); its disk may not be mounted; mount it")

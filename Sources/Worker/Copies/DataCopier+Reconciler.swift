@@ -51,6 +51,7 @@ extension DataCopier: NodeReconciler {
     func add(_ path: String, isReadOnly: Bool) async {
       let real = await store.realPath(path.normalisedPath)
       if isReadOnly { user.read.append(real) } else { user.written.append(real) }
+      if !isReadOnly, real != path.normalisedPath { user.links[path.normalisedPath] = real }
     }
     for binding in Set(volumes) {
       guard let path = binding.hostPath ?? store.dataPath(of: binding.dataID) else { continue }

@@ -10,6 +10,15 @@ extension DataCopier: ReplicaSource {
     of originals: [String: OriginalData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Void
   ) async throws {
     try await waitForAdoption()
+    for original in originals.values {
+      guard let given = original.hostPath,
+        let mount = users.withLockedValue({ $0.escapingMount(below: given, real: original.path) })
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "a service writes to \(mount), which a link leads out of \(given), so the standby would lack that data; "
+          + "move the data there, or into a volume")
+    }
     let ids = try await store.idleCopyIDs(for: Set(originals.keys), waitingAtMost: Self.backupWait)
     let renamed = Dictionary(originals.map { (ids[$0.key] ?? $0.key, $0.value) }) { $1 }
     try await withCopy(of: renamed, maxFreeze: maxFreeze) { copy in

@@ -8,6 +8,8 @@ struct DataUsers {
     /// Both without links.
     var written: [String] = []
     var read: [String] = []
+    /// The written paths that pass through a link, and where they lead.
+    var links: [String: String] = [:]
 
     func writes(toAnyOf paths: [String]) -> Bool { written.contains { paths.contains(where: $0.overlaps(path:)) } }
   }
@@ -38,6 +40,11 @@ struct DataUsers {
   /// Leaves out containers that mount a directory above the paths, such as monitors with `/`, which no move stops.
   func hasWriter(within paths: [String]) -> Bool {
     users.values.flatMap(\.written).contains { written in paths.contains { written.isWithin($0) } }
+  }
+
+  /// A written mount below `given` that a link leads out of `real`, where `given` itself leads.
+  func escapingMount(below given: String, real: String) -> String? {
+    users.values.flatMap(\.links).filter { $0.key.isWithin(given) && !$0.value.isWithin(real) }.map(\.key).min()
   }
 
   /// Where a dump of the path may run, best first. One-off commands and jobs may end at any time, and are left out.
