@@ -58,6 +58,8 @@ actor CertificateLoop {
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
+    // An order whose result is stored, but not yet confirmed, must not be taken for the next one of its certificate.
+    if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: term) {
       try $0.startOrders(proxiesAnswer: gate.isOpen, hasLego: hasLego, now: store.now())
