@@ -27,7 +27,8 @@ address=$(addresses db)
 all_paths() { "$1" h1 h2:8088 && "$1" h2 127.0.0.1:8088 && "$1" h2 "$address" && "$1" h1 h2:8089; }
 check "all paths answer" all_paths fetches
 namespace=/run/netns/warren0-$(running db '.[0].status.containerId')
-on h2 nsenter "--net=$namespace" busybox nc -l -p 99 -e sh -c 'while date +%s%3N; do sleep 0.1; done' &>/dev/null &
+on h2 nsenter "--net=$namespace" busybox nc -l -p 99 \
+  -e /bin/bash -c 'while date +%s%3N; do sleep 0.1; done' &>/dev/null &
 disown
 on h2 bash -c 'until cat <"/dev/tcp/$0/99"; do sleep 0.2; done' "$address" >"$log/stream" 2>/dev/null &
 disown
