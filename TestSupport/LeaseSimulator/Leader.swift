@@ -52,7 +52,7 @@ final class Leader {
     }
     let obstacle = Promotion.obstacle(
       view, maxLoss: World.maxLoss, isPrimaryDown: isDown(view.primary), replica: replica, leader: status,
-      standby: connectedAt[node].map { Promotion.Standby(grantor: standby, connectedFor: now - $0) })
+      standby: connectedAt[node].map { grantor.observe(standby, connectedFor: now - $0, now: now) })
     if obstacle == nil { begin(.automaticPromotion) }
   }
 

@@ -13,6 +13,10 @@ import Testing
     for happening in LeaseSimulation.Happening.allCases { #expect(counts[happening] > 0, "\(happening)") }
   }
 
+  @Test func aPrimaryThatBootsAndReachesItsStandbyFirstIsNotReplaced() {
+    #expect(throws: Never.self) { try LeaseSimulation(seed: 6382, bug: nil).run() }
+  }
+
   @Test(arguments: SeededBug.allCases) func aSeededBugIsCaught(bug: SeededBug) {
     #expect(throws: LeaseViolation.self) {
       for seed in UInt64(1)...2000 { try LeaseSimulation(seed: seed, bug: bug).run() }

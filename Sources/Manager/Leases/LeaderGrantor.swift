@@ -39,6 +39,10 @@ package actor LeaderGrantor {
     return grantors[group, default: LeaseGrantor(.leader)].status(terms: terms, durable: terms, now: stopwatch.elapsed)
   }
 
+  func observe(_ standby: GrantorStatus, of group: StandbyGroupID, connectedFor: Duration) -> Promotion.Standby {
+    grantors[group, default: LeaseGrantor(.leader)].observe(standby, connectedFor: connectedFor, now: stopwatch.elapsed)
+  }
+
   private static func release(_ data: String, of id: TaskID, on node: NodeID, in view: StoreView) -> LeaseAnswer {
     guard let task = view.task(id), let binding = (task.volumes + task.paths).first(where: { $0.dataID == data })
     else { return .superseded }

@@ -15,7 +15,7 @@ struct LeaderLeases: Sendable {
   func obstacle(toPromoting group: StandbyGroup, replica: Promotion.Replica?) async -> Promotion.Obstacle? {
     var standby: Promotion.Standby?
     if let node = group.standbyNode, let status = try? await standbyStatus(group), let age = await sessionAge(node) {
-      standby = Promotion.Standby(grantor: status, connectedFor: age)
+      standby = await grantor.observe(status, of: group.id, connectedFor: age)
     }
     let leader = await grantor.status(of: group.id)
     return Promotion.obstacle(

@@ -12,6 +12,8 @@ package struct LeaseGrantor: Sendable {
   private let role: Role
   private var grantedAt: Duration?
   private var askedAt: Duration?
+  /// When the standby's node last reported that the primary is silent.
+  private var missedAt = Duration.zero
 
   package init(_ role: Role) { self.role = role }
 
@@ -24,6 +26,14 @@ package struct LeaseGrantor: Sendable {
     if terms.promotion != nil { return .refused }
     grantedAt = now
     return .granted
+  }
+
+  /// On the leader: takes a report of the standby's node. Call it repeatedly while the primary is down.
+  package mutating func observe(_ standby: GrantorStatus, connectedFor: Duration, now: Duration) -> Promotion.Standby {
+    let isHeard = standby.hasHeardPrimary && standby.silence < LeaseTerms.renewalInterval * 3
+    if !isHeard { missedAt = now }
+    let heardFor = isHeard ? now - missedAt : nil
+    return Promotion.Standby(grantor: standby, connectedFor: connectedFor, hearsPrimaryFor: heardFor)
   }
 
   /// - Parameter durable: the terms that it would find after a restart.

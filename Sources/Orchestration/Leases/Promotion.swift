@@ -22,11 +22,8 @@ package enum Promotion {
     package var grantor: GrantorStatus
     /// The age of its session.
     package var connectedFor: Duration
-
-    package init(grantor: GrantorStatus, connectedFor: Duration) {
-      self.grantor = grantor
-      self.connectedFor = connectedFor
-    }
+    /// How long it has been hearing the primary; nil while it does not.
+    package var hearsPrimaryFor: Duration?
   }
 
   /// Why no automatic failover begins.
@@ -77,10 +74,12 @@ package enum Promotion {
     if leader.remaining > .zero { return true }
     let grantor = standby.grantor
     if !grantor.hasHeardPrimary, grantor.silence < bootTime { return true }
-    let isPrimaryAlive = grantor.silence < LeaseTerms.renewalInterval * 3
+    let waited = min(standby.connectedFor, leader.silence)
+    // A primary that returns may reach its standby before it reaches a manager.
+    if let heard = standby.hearsPrimaryFor { return min(waited, heard) < reconnectTime }
     // When the primary was also the leader, the session is younger than the silence by an election.
     let wasStandbyAway = grantor.silence > standby.connectedFor + LeaseTerms.duration
-    return (isPrimaryAlive || wasStandbyAway) && min(standby.connectedFor, leader.silence) < reconnectTime
+    return wasStandbyAway && waited < reconnectTime
   }
 
   /// The next step of a promotion whose intent was committed.

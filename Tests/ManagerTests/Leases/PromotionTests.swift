@@ -8,11 +8,13 @@ struct PromotionTests {
     let terms = LeaseTerms(epoch: 1, generation: 1, primary: "a", standby: "b", isAutomatic: true)
     let standby = GrantorStatus(
       remaining: .zero, silence: .seconds(silence), hasHeardPrimary: hasHeard, revokedFor: nil)
+    var leader = LeaseGrantor(.leader)
+    let seen = leader.observe(standby, connectedFor: .seconds(connectedFor), now: .seconds(connectedFor))
     return Promotion.obstacle(
       terms, maxLoss: .seconds(900), isPrimaryDown: true,
       replica: Promotion.Replica(epoch: 1, generation: 1, isFenced: true, age: .seconds(age)),
-      leader: LeaseGrantor(.leader).status(terms: terms, durable: terms, now: .seconds(max(silence, 13))),
-      standby: Promotion.Standby(grantor: standby, connectedFor: .seconds(connectedFor)))
+      leader: leader.status(terms: terms, durable: terms, now: .seconds(max(silence, 13))),
+      standby: seen)
   }
 
   @Test func aPowerCutIsAnsweredAsSoonAsTheLeaseEnds() {
