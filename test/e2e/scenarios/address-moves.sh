@@ -49,10 +49,9 @@ pids=$(keepalived_pids "$holder")
 kill_keepalived "$holder"
 is_restarted() { now=$(keepalived_pids "$holder") && [ "$now" != "$pids" ]; }
 check "a killed keepalived is started again" eventually 30 is_restarted
-check "and one node has the address" eventually 30 has_one_holder
 # The restarted one may win the election, or lose it.
-sleep 5
-holder=$(holders)
+is_elected() { holder=$(holders) && [[ $holder = h? ]] && stays_on "$holder"; }
+check "and one node has the address" eventually 30 is_elected
 
 echo "  -- without daemons"
 proxy=$(runs "$holder" | awk '{ print $2 }')
