@@ -48,6 +48,8 @@ is_current() {
   for id in "$rows" "$sums"; do
     equal "$(on h3 sh -c "$digest" "$tree/$id")" "$(on h2 sh -c "$digest" "$volumes/$id")" || return 1
   done
+  # A transfer may have begun meanwhile.
+  equal "$(whole_tree)" "$tree"
 }
 reason_has() { volume rows .standbyStatus.reason | tee /dev/stderr | grep -E -- "$1"; }
 rsyncs() { on "$1" ps -eo pid=,stat=,comm= | awk '$2 !~ /^Z/ && $3 == "rsync" { print $1 }' | grep .; }
