@@ -108,7 +108,11 @@ package struct VolumeBinder {
       }
     }
     let pin = service(task.serviceID)?.pins[task.slot]
-    demand.home = VolumeHome(of: task.spec, volumes: named, paths: anchors, pin: pin)
+    // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
+    let guarded = earlier.filter { volume in
+      volume.standby != nil && volume.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true
+    }
+    demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
     if demand.home == .anywhere, !names.isEmpty { followTies(of: names, for: task, &demand) }
     demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
     return demand
@@ -226,7 +230,7 @@ package struct VolumeBinder {
       guard let owner = volume.owner, !bound.contains(where: { $0.target == owner.target }) else { continue }
       if volume.nodeID == task.nodeID, !task.spec.container.covers(owner.target) {
         volume.owner?.serviceID = task.serviceID
-        bound.append(Bound(volume: volume, target: owner.target, pins: false, isAnonymous: true))
+        bound.append(Bound(volume: volume, target: owner.target, pins: volume.standby != nil, isAnonymous: true))
       } else if owner.isCurrent {
         left = left ?? volume
       }

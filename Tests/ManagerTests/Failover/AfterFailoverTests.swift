@@ -89,6 +89,16 @@ import Testing
     #expect(!cluster.starts.dropFirst(starts).joined().contains("on n1"))
   }
 
+  @Test func aSlotWaitsForItsAnonymousVolumeToFailOver() throws {
+    try cluster.up(DataFile(DataService("db", .anonymous)))
+    var volume = try #require(cluster.records.first)
+    volume.standby = StandbyPolicy()
+    try cluster.update { try $0.put(volume) }
+    let data = cluster.data(of: "shop_db")
+    try failOver()
+    #expect(cluster.starts.count == 2 && cluster.data(of: "shop_db") == data)
+  }
+
   @Test func eachFailoversOldDataOutlivesTheStack() throws {
     try cluster.up(DataFile(DataService("db", .volume("data"))))
     for (from, to) in [(1, 2), (2, 1)] {
