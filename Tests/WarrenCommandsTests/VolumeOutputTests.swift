@@ -45,6 +45,7 @@ import WarrenProto
     let prune = try VolumePrune.parse(["--all"])
     let kept = [volume { $0.path = "/srv" }, volume { $0.origin.project = "shop" }, volume { $0.services = ["db"] }]
     #expect(prune.takes(volume()) && kept.filter(prune.takes).isEmpty)
+    #expect(!prune.takes(volume { $0.superseded = .init() }))
   }
 
   @Test(arguments: [

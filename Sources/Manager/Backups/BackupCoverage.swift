@@ -84,6 +84,7 @@ struct BackupCoverage {
 
   private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?) -> String? {
     if policy?.method == .off { return "it has opted out" }
+    if volume.superseded != nil, policy == nil { return "it was superseded by a failover" }
     if let obstacle = volume.obstacleToBackups { return obstacle }
     if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
     guard volume.isPath, volume.origin == nil, policy == nil else { return nil }

@@ -106,6 +106,8 @@ import Testing
       try cluster.reconnect(from)
     }
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
+    let saved = BackupCoverage(cluster.view).entries.filter { $0.exclusion == nil }
+    #expect(saved.map(\.item.volume.placeText) == ["volume shop_data on node n1"])
     try cluster.down(withVolumes: true)
     #expect(cluster.records.map(\.name) == ["shop_data-superseded-1", "shop_data-superseded-2"])
   }
