@@ -18,7 +18,10 @@ struct PathConversion {
     let inside = transaction.view.volumes.filter { record in
       record.isPath && record.superseded == nil && paths.contains { record.isInside($0.old) }
     }
-    let users = Set(inside.flatMap(\.lastUsers).map(\.service))
+    // A global service goes on reading what each node has.
+    let users = Set(inside.flatMap(\.lastUsers).map(\.service)).filter {
+      transaction.view.service(named: $0)?.spec.mode != .global
+    }
     try transaction.stopUsers(of: inside, now: now)
     try transaction.unpin(Array(users), from: source)
     for path in paths {
