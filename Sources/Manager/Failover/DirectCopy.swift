@@ -9,7 +9,16 @@ struct DirectCopy {
   let target: NodeID
 
   /// While the services run.
-  func sendMost() async throws { try await sync(isFinal: false) }
+  func sendMost() async throws {
+    try await sync(isFinal: false)
+    // A job that has started meanwhile would make the lock fail, and waste the copy.
+    let store = context.store
+    while store.view.isReady(group.primary), let run = store.view.run(using: store.view.volumes(of: group)) {
+      context.activity.report(CopyProgress("waiting for a run of \(run.serviceName)"), of: id)
+      try await context.clock.sleep(for: .seconds(1))
+    }
+    context.activity.report(nil, of: id)
+  }
 
   /// Once the volumes are locked. The node itself waits for their writers to stop.
   func sendRest() async throws { try await sync(isFinal: true) }

@@ -15,6 +15,7 @@ extension StoreTransaction {
     var group = plan.group
     if plan.isSwitchover {
       for volume in plan.volumes { try volume.requireUnlocked() }
+      try view.requireNoRun(using: plan.volumes, toBe: "switched over")
       try requireNoOperation(copying: operation.volumes)
     } else {
       group.promotion = StandbyGroup.Promotion(operation: operation.id)

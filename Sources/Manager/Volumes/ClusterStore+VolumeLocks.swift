@@ -56,12 +56,7 @@ extension StoreTransaction {
   /// Stops the volumes' users, and keeps new ones from being placed.
   /// - Parameter prefix: of the directories that copies are written to. It also identifies the lock.
   mutating func lock(_ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp) throws {
-    if let run = view.tasks(using: volumes).first(where: { $0.run != nil && $0.desiredState == .running }) {
-      throw WarrenError(
-        .failedPrecondition,
-        "the volume cannot be \(action) now; a run of \(run.serviceName) uses it, and would not be repeated; "
-          + "wait for its end, or use 'warren task stop \(run.id)'")
-    }
+    try view.requireNoRun(using: volumes, toBe: action)
     for (index, var volume) in volumes.enumerated() {
       try volume.requireUnlocked()
       volume.transfer = ClusterVolume.Transfer(action: action, dataID: "\(prefix)\(index)", term: term)
@@ -90,6 +85,18 @@ extension StoreTransaction {
 }
 
 extension StoreView {
+  func run(using volumes: [ClusterVolume]) -> ClusterTask? {
+    tasks(using: volumes).first { $0.run != nil && $0.desiredState == .running }
+  }
+
+  func requireNoRun(using volumes: [ClusterVolume], toBe action: String) throws(WarrenError) {
+    guard let run = run(using: volumes) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the volume cannot be \(action) now; a run of \(run.serviceName) uses it, and would not be repeated; "
+        + "wait for its end, or use 'warren task stop \(run.id)'")
+  }
+
   /// An export leaves a stopped task alone, with its files. The task does not start while the volume is locked.
   fileprivate func tasksToStop(for locked: [ClusterVolume]) -> [ClusterTask] {
     let onlyReads = locked.allSatisfy { $0.transfer?.action == ExportStop.action }

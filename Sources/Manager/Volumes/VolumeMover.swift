@@ -84,6 +84,8 @@ struct VolumeMover {
 
   private func move(_ plan: VolumeMovePlan, including name: String, isLast: Bool) async throws {
     let target = plan.target
+    let action = "moved to node \(target)"
+    try store.view.requireNoRun(using: plan.volumes, toBe: action)
     defer { context.activity.report(nil, of: id) }
     context.activity.report(nil, of: id)
     try await context.update { transaction in
@@ -96,7 +98,6 @@ struct VolumeMover {
     }
     var transport = MoveTransport(plan, of: id, context: context)
     try await transport.sendMost()
-    let action = "moved to node \(target)"
     let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
       try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
     }

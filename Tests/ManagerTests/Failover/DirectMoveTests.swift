@@ -26,6 +26,25 @@ import WarrenProto
     }
   }
 
+  @Test func aRunThatStartsDuringTheCopyIsWaitedFor() async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.connectNodes()
+      try await fixture.addUser()
+      let id = try await fixture.client.startMove(ofVolume: "data", to: "n2", .defaults).id
+      _ = try await fixture.finish(id, holding: "sync") {
+        var task = try #require(fixture.view.task("t1"))
+        task.run = TaskRun()
+        try await fixture.store.update { try $0.put(task) }
+        fixture.disks.change { $0.held = nil }
+        try await fixture.advance { fixture.activity.progress(of: OperationID(id))?.step == "waiting for a run of db" }
+        task = try #require(fixture.view.task("t1"))
+        task.status.state = .complete
+        try await fixture.store.update { try $0.put(task) }
+      }
+      #expect(try fixture.place() == "n2: rows")
+    }
+  }
+
   @Test(arguments: ["sync", "final sync", "promote"]) func theNextLeaderFinishesIt(at call: String) async throws {
     try await VolumeFixture.run { fixture in
       try await fixture.connectNodes()
