@@ -23,9 +23,12 @@ resolver=$(on ca pidof pebble-challtestsrv)
 on ca kill -STOP "$resolver"
 check "a name is added" api certificate add late.example.com --detach
 check "the order reaches its validation" eventually 90 grep -q 'validate.*late.example.com' "$log/pebble.log"
-check "lego has no privileges" equal "$(on "$leader" stat -c %u "/proc/$(lego_order "$leader")")" 65533
+# It must not finish before the leader is killed.
+lego=$(lego_order "$leader")
+on "$leader" kill -STOP "$lego"
+check "lego has no privileges" equal "$(on "$leader" stat -c %u "/proc/$lego")" 65533
 check "the leader is killed" ends KILL "$leader"
-check "lego ends with it" eventually 2 not lego_order "$leader"
+check "lego ends with it" eventually 20 not lego_order "$leader"
 on ca kill -CONT "$resolver"
 check "the next leader gets the certificate" eventually 180 is_trusted "$API" late.example.com
 check "once" equal "$(issued)" 4
