@@ -53,6 +53,7 @@ package struct OrderError: Error, Equatable {
     case "ratelimited": return .rateLimited
     case "accountdoesnotexist": return .unregistered
     case _ where text.contains("get directory at"): return .acmeServer
+    case "serverinternal", "badnonce": return .other
     case "invalidcontact", "invalidemail", "unsupportedcontact", "externalaccountrequired": return .account
     case .some where text.contains("complete registration"): return .account
     case "caa": return .caa

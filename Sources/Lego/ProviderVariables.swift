@@ -28,15 +28,24 @@ package enum ProviderVariables {
       if isReserved, name != "LEGO_DISABLE_CNAME_SUPPORT" {
         throw .invalid(what, "line \(number) sets a variable that belongs to no provider", remedy)
       }
-      let value = trimmed(line[match.range.upperBound...])
-      let isQuoted = value.first == "\"" || value.first == "'"
-      if isQuoted, value.count < 2 || value.last != value.first {
+      guard let value = value(of: line[match.range.upperBound...]) else {
         throw .invalid(what, "line \(number) does not end with its closing quote", "put each value on one line")
       }
-      variables[name] = String(isQuoted ? value.dropFirst().dropLast() : value)
+      variables[name] = String(value)
     }
     if variables.isEmpty { throw .invalid(what, "it sets no variable", remedy) }
     return variables
+  }
+
+  /// Without its quotes, and without a comment after it, as in Compose's env files.
+  private static func value(of text: Substring) -> Substring? {
+    let value = trimmed(text)
+    guard let quote = value.first, quote == "\"" || quote == "'" else {
+      return trimmed(text[..<(text.firstRange(of: /\s#/)?.lowerBound ?? text.endIndex)])
+    }
+    let parts = value.split(separator: quote, maxSplits: 2, omittingEmptySubsequences: false)
+    guard parts.count == 3, parts[2].isEmpty || trimmed(parts[2]).hasPrefix("#") else { return nil }
+    return parts[1]
   }
 
   private static func trimmed(_ text: Substring) -> Substring {

@@ -26,6 +26,7 @@ import Testing
     ("connection :: Get: dial tcp 192.0.2.1:80: connect: refused", "port 80 of 192.0.2.1"),
     ("unauthorized :: 192.0.2.1: Invalid response: 404", "another web server, which answers at 192.0.2.1"),
     ("rateLimited :: too many", "rate limit"), ("caa :: forbidden", "CAA record"),
+    ("serverInternal :: could not complete registration", "lego reported an error"),
   ])
   func theServersProblemNamesTheCause(problem: String, words: String) {
     let error = error("acme: error: 400 :: urn:ietf:params:acme:error:\(problem)")
@@ -50,9 +51,9 @@ import Testing
   }
 
   @Test func variablesAreTakenLiterally() throws {
-    let text = "\u{FEFF}# note\r\n\r\nexport A_KEY = 'x y'\r\nA_JSON={\"k\": \"a\\n$b#=\"} \n"
+    let text = "\u{FEFF}# note\r\n\r\nexport A_KEY = 'x #y' # note\r\nA_JSON={\"k\": \"a\\n$b#=\"} # note\n"
     let variables = try ProviderVariables.parse(Array(text.utf8), ofSecret: "s")
-    #expect(variables == ["A_KEY": "x y", "A_JSON": #"{"k": "a\n$b#="}"#])
+    #expect(variables == ["A_KEY": "x #y", "A_JSON": #"{"k": "a\n$b#="}"#])
   }
 
   @Test(arguments: [

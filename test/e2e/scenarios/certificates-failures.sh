@@ -19,6 +19,14 @@ check "which is five" certificate closed.example.com '.failures == 5'
 check "it is deleted" api certificate delete closed.example.com
 check "which does not reset the limit" refuses 1 'rate limits' api certificate add closed.example.com
 
+on ca kill -STOP "$(on ca pidof pebble)"
+check "a name is added while the server hangs" api certificate add gone.example.com --detach
+check "lego waits" eventually 60 lego_order h1
+on h1 kill -STOP "$(lego_order h1)"
+check "the certificate is deleted" api certificate delete gone.example.com
+check "which ends its lego" eventually 30 not lego_order h1
+on ca kill -CONT "$(on ca pidof pebble)"
+
 on h1 mount --bind /dev/null /usr/bin/lego
 check "a missing lego is named" refuses 1 'lego is not installed' api certificate add later.example.com
 on h1 umount /usr/bin/lego
@@ -28,7 +36,7 @@ echo "  -- a DNS provider"
 on ca python3 "$E2E/dns_provider.py" 8056 "http://$(address_of ca):8055" RIGHTSECRET >"$log/provider.log" 2>&1 &
 disown
 eventually 30 on ca bash -c ': </dev/tcp/127.0.0.1/8056'
-variables() { printf 'HTTPREQ_ENDPOINT=http://ca:8056\nHTTPREQ_USERNAME=me\nHTTPREQ_PASSWORD=%s\n' "$1"; }
+variables() { printf 'HTTPREQ_%s\n' ENDPOINT=http://ca:8056 USERNAME=me "PASSWORD=$1 # a comment"; }
 add() { api certificate add --secret dns --dns-resolver "$ACME_DNS" --skip-propagation-check "$@"; }
 check "a wildcard needs one" refuses 2 --dns api certificate add '*.lan.example.com'
 check "and its secret" refuses 3 'does not exist' add '*.lan.example.com' --dns httpreq
