@@ -36,10 +36,13 @@ extension ManagerAPI {
     let container = service.spec.task.container
     let name = try ImageReference(container.image).description
     let digest = service.imageDigests[service.revision] ?? ""
+    // A task looks for this name, which has the tag also where the service leaves it out.
+    let pinned = digest.isEmpty || name.contains("@") ? name : "\(name)@\(digest)"
     let record = view.images[Identifier(name)]
     let target = try operations(on: node, for: "the image's destination")
-    let isPresent = try await target.listImages().contains {
-      digest.isEmpty ? record?.matches($0) ?? ($0.reference == name) : $0.digest == digest
+    let isPresent = try await target.listImages().contains { image in
+      guard image.reference == name || image.reference == pinned else { return false }
+      return digest.isEmpty ? record?.matches(image) ?? true : image.digest == digest
     }
     if isPresent { return }
     // The node would remove it again to make room.
@@ -50,12 +53,17 @@ extension ManagerAPI {
       if let record { try await store.update { try $0.noteCopy(of: record, to: node) } }
       return
     }
-    if digest.isEmpty, record != nil || container.options.pullPolicy == .never {
-      throw WarrenError(.notFound, "no connected node has it; run: warren image load FILE --node \(node)")
+    // An image that was imported into containerd has neither a record nor a digest to pull by.
+    let isImported = view.tasks(ofService: service.id).contains {
+      $0.revision == service.revision && $0.status.state == .running && $0.status.imageDigest.isEmpty
+    }
+    let isPinned = pinned.contains("@")
+    if !isPinned, record != nil || isImported || container.options.pullPolicy == .never {
+      throw WarrenError(.notFound, "no connected node can share it; run: warren image load FILE --node \(node)")
     }
     // Until a task has resolved the tag, it is not known which image to pull.
-    if digest.isEmpty, !container.image.contains("@") { return }
+    guard isPinned else { return }
     let login = try view.registryLogin(for: name).flatMap { try sealer.open($0.currentValue, in: view).login }
-    for try await _ in try await target.pullImage(container.image(pinnedTo: digest), login: login) {}
+    for try await _ in try await target.pullImage(pinned, login: login) {}
   }
 }

@@ -9,7 +9,7 @@ package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throw
 struct StandbyLoops: Sendable {
   private static let interval = Duration.seconds(2)
   /// An image may have been pruned, or its registry may be back.
-  private static let imageInterval = Duration.seconds(120)
+  private static let imageInterval = Duration.seconds(60)
 
   let store: ClusterStore
   let term: UInt64
@@ -84,7 +84,7 @@ struct StandbyLoops: Sendable {
         let services = StandbyPlacement(view.volumes(of: group), ties: ties).services
         let inputs =
           services.map { "\(node) \($0.spec.task.container.image(pinnedTo: $0.imageDigests[$0.revision] ?? ""))" }
-          + view.images.filter { !$0.nodes.contains(node) }.flatMap(\.digests).sorted()
+          + view.images.map { "\($0.meta.version)" }.sorted()
           + view.nodes.map(\.id).filter(nodes.isConnected).map(\.rawValue).sorted()
         if checked[group.id]?.inputs == inputs { continue }
         var problem = ""
