@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 
 /// Where tied data may have its standby, and what would keep it from failing over. Pure.
 struct StandbyPlacement {
@@ -179,8 +180,5 @@ extension ClusterNode {
 }
 
 extension StoreView {
-  /// By membership. A manager that is down for now is a condition of its own.
-  func quorumSurvives(_ id: NodeID) -> Bool {
-    node(id)?.holdsLog != true || nodes.count(where: \.holdsLog) >= 3
-  }
+  func quorumSurvives(_ id: NodeID) -> Bool { node(id)?.holdsLog != true || !nodes.vitalManagers.contains(id) }
 }

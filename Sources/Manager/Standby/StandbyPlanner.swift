@@ -73,6 +73,12 @@ struct StandbyPlanner {
     if let named = placement.namedNode(by: group.policy) {
       return placement.obstacle(on: named) == nil ? named : current?.id
     }
+    // With both grantors of its lease on one node, the writer would stop whenever that node is away.
+    if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
+      let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
+    {
+      return better
+    }
     if let current, placement.lastingObstacle(on: current.id) == nil {
       let isRetired = current.availability == .drain && current.drainedByAdministrator
       let isLongAway = now - current.meta.updatedAt > min(Self.longestAbsence, group.policy.maxLoss)

@@ -40,17 +40,15 @@ enum StandbyReview {
     if let obstacle = placement.obstacleToAuto {
       texts.append("\(placement.title) cannot fail over automatically: \(obstacle)")
     } else if placement.primary == nil {
-      let vital = view.nodes.map(\.id).filter { !view.quorumSurvives($0) && placement.lastingObstacle(on: $0) == nil }
-      if vital.isEmpty { return texts }
-      texts.append(
-        "\(placement.title) cannot fail over automatically if it is placed on \(vital.abridgedList), "
-          + "because no quorum survives that node; run three managers")
+      let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
+      let vital = fitting.filter { !view.quorumSurvives($0) }
+      // The scheduler keeps the data off these, so one of them gets the standby if no other node can.
+      let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
+      if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
     } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),
       !view.quorumSurvives(node)
     {
-      texts.append(
-        "the writers of \(placement.title) stop while node \(node) is away, "
-          + "because it has both the standby and the quorum; run three managers")
+      texts.append(placement.warning(aboutVital: node))
     }
     return texts
   }
@@ -96,6 +94,11 @@ extension StandbyPlacement {
   fileprivate var title: String {
     let record = records.first { $0.standby != nil } ?? records.first
     return record.map { "volume \($0.name)" } ?? "the data of \(services.map(\.spec.name).abridgedList)"
+  }
+
+  fileprivate func warning(aboutVital node: NodeID) -> String {
+    "the writers of \(title) stop while node \(node) is away, because it has both the standby and the quorum; "
+      + "run three managers"
   }
 
   /// With what is declared for volumes that get their record only with their first task.

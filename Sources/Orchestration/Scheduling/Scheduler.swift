@@ -131,6 +131,10 @@ package enum Scheduler {
         return .node(position)
       }
       let forAll = filters + demand.followers.map(ConstraintFilter.init)
+      if !demand.avoided.isEmpty {
+        let others = all.filter { !demand.avoided.contains(load.nodes[$0].node.id) }
+        if case .node(let position) = best(of: others, for: task, forAll, load) { return .node(position) }
+      }
       if !demand.followers.isEmpty, case .node(let position) = best(of: all, for: task, forAll, load) { return .node(position) }
       return best(of: all, for: task, filters, load)
     }

@@ -11,6 +11,8 @@ package struct VolumeBinder {
     var preferred: NodeID?
     /// Of the services that will have to follow it to its node.
     var followers: [Placement] = []
+    /// Where its new data could not have the standby that was asked for.
+    var avoided: Set<NodeID> = []
     /// Why it has to wait in any case.
     var obstacle: String?
   }
@@ -36,6 +38,7 @@ package struct VolumeBinder {
   private var sidecars: [String: [ClusterService]] = [:]
   private var nodes = NodeDirectory([])
   private var recordsPaths = false
+  private var vitalManagers: Set<NodeID> = []
   private var isVerifying = false
   /// While it verifies: the images that are known to have no `VOLUME`.
   private var plainImages: Set<String> = []
@@ -60,6 +63,7 @@ package struct VolumeBinder {
     }
     recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
     nodes = NodeDirectory(transaction.nodes)
+    vitalManagers = transaction.nodes.vitalManagers
     isVerifying = transaction.isVerifyingData
     for task in transaction.tasks where isVerifying && task.status.state == .running {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
@@ -115,6 +119,10 @@ package struct VolumeBinder {
     demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
     if demand.home == .anywhere, !names.isEmpty { followTies(of: names, for: task, &demand) }
     demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
+    let declared = service(task.serviceID)?.spec.standbys ?? [:]
+    let standbys = named.compactMap(\.standby) + Array(declared.values)
+    demand.avoided = Set(standbys.compactMap(\.node))
+    if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
     return demand
   }
 

@@ -57,6 +57,8 @@ import WarrenProto
     #expect(try site.enable { $0.failover = .auto } == "")
     #expect(site.group?.standbyNode == "n3")
     #expect(try site.enable { $0.nodeID = "n2" }.contains("stop while node n2 is away"))
+    try site.enable { $0.nodeID = "" }
+    #expect(site.group?.standbyNode == "n3")
   }
 
   @Test func theLaterOfFileAndCommandHolds() throws {

@@ -67,10 +67,12 @@ check "it is turned off" api volume update site_wal --no-standby
 check "for the whole group" becomes ./data '. == null'
 
 echo "  -- the last copy"
-check "a service on a worker" create app --mount rows:/d --constraint 'node.id!=h1'
 api node activate h2 >/dev/null
-check "may fail over automatically" api volume update rows --standby --every 2s --failover auto
-check "once it is fenced" becomes rows '.autoReady and .nodeId == "h2"'
+api volume create rows >/dev/null
+check "a new volume asks for auto" api volume update rows --standby-node h2 --every 2s --failover auto
+check "its first service" create app --mount rows:/d
+check "avoids the only manager and the standby's node" listed '.name == "rows" and .nodeId == "h3"'
+check "and is fenced" becomes rows '.autoReady and .nodeId == "h2"'
 check "the host's network is then refused" refuses 1 'cannot be fenced' create second --mount rows:/d --network host
 check "back to manual" api volume update rows --failover manual
 fleet_power_off h3
