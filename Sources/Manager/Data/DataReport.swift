@@ -139,6 +139,7 @@ struct DataReport {
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
     guard isExcluded else {
       guard waits, record.nodeID.flatMap(view.node)?.state != .ready else { return record.finding(.dataMissing, text) }
+      if let advice = view.failoverAdvice(for: record) { return record.finding(.dataMissing, "\(text); \(advice)") }
       let relative = record.isPath ? record.origin?.path : nil
       let way = relative.map { "deploy with --use-local \($0.isEmpty ? "PATH" : $0)" }
       let release = "run: warren volume release \(record.isPath ? record.id.rawValue : record.name)"

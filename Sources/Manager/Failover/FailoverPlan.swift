@@ -85,11 +85,18 @@ package struct FailoverPlan: Sendable {
 
 extension StoreView {
   package func findStandbyGroup(of volume: ClusterVolume) throws(WarrenError) -> StandbyGroup {
-    if let group = standbyGroup(of: volume.id) { return group }
+    if let group = standbyGroup(of: outermost(volume).id) { return group }
     let advice =
       volume.standby == nil
       ? "give it one with 'warren volume update \(volume.name) --standby'" : "see: warren volume inspect \(volume.name)"
     throw WarrenError(.failedPrecondition, "volume \(volume.name) has no standby; \(advice)")
+  }
+
+  /// Takes the place of advice to give data up. Nil without a standby.
+  func failoverAdvice(for record: ClusterVolume) -> String? {
+    let member = outermost(record)
+    guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
+    return "to use its standby, run: warren volume failover \(member.name)"
   }
 
   package func unfinishedFailover(of group: StandbyGroupID) -> ClusterOperation? {
