@@ -5,18 +5,24 @@ import ClusterStore
 struct IngressProjection {
   private(set) var reach = IngressReach()
   private var nodes: Set<NodeID> = []
+  private var proxyNodes: Set<NodeID> = []
   private var shared: [IngressRecord] = []
 
   init(_ view: StoreView, sealer: SecretSealer) {
     guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
     let published = view.publishedServices
     reach = IngressReach(published, proxy: proxy.id)
-    nodes = view.ingressNodes
+    // A node that was down may still run the proxy that the managers gave up. It must not lose its certificates.
+    let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
+      $0.availability == .active && $0.description.featureLevel >= .availability
+    }
+    proxyNodes = view.ingressNodes
+    nodes = proxyNodes.union(eligible.map(\.id))
     shared = published.compactMap(\.route).map(IngressRecord.route) + view.certificateRecords(sealer: sealer)
   }
 
   func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
-    nodes.contains(node) ? shared + view.addressRecords(of: node) : []
+    (nodes.contains(node) ? shared : []) + (proxyNodes.contains(node) ? view.addressRecords(of: node) : [])
   }
 }
 

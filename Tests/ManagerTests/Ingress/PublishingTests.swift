@@ -99,6 +99,19 @@ import Testing
     #expect(error?.message.contains("ports 82, 83") == true)
   }
 
+  @Test func aNodeWhoseProxyWasOrphanedKeepsItsRecordsAndAnExcludedOneHasNone() throws {
+    var fixture = try StackFixture()
+    try fixture.enableIngress { $0.constraints = ["node.id==n1"] }
+    try fixture.publish(StackFixture.published("a", "x.test:80"))
+    try fixture.cluster.addNode("n2")
+    var task = try fixture.runningTasks(of: IngressProxy.service)[0]
+    task.status.state = .orphaned
+    try fixture.cluster.update { try $0.put(task) }
+    let projection = IngressProjection(fixture.view, sealer: fixture.sealer)
+    #expect(projection.records(of: "n1", in: fixture.view).count == 1)
+    #expect(projection.records(of: "n2", in: fixture.view).isEmpty)
+  }
+
   @Test func onlyTheProxyGainsReachAndOnlyItsNodeGetsRecords() throws {
     var fixture = try enabled()
     let guest = try StackFixture.published("guest", "y.test:80") {
