@@ -18,7 +18,7 @@ extension ComposeService {
       guard let entry = entries.first(where: { key($0.key) == key(field.name) }) else { continue }
       do {
         if case .value(let parse) = field.shape { try entry.value.text(parse)(&spec) }
-        if case .list(let list) = field.shape { for change in try entry.value.texts(list.append) { try change(&spec) } }
+        if case .list(let list) = field.shape { for change in try entry.value.texts(list.put) { try change(&spec) } }
       } catch let error as FieldError {
         throw DocumentError(entry.keyPlace, error.message(key))
       }

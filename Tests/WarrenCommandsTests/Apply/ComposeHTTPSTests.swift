@@ -15,10 +15,15 @@ import Testing
     #expect(try https("['xn--bcher-kva.test:81', '*.a.test']") == ["xn--bcher-kva.test:81", "*.a.test"])
   }
 
+  @Test func anOverrideFileMayRepeatAName() throws {
+    let base = "services: {web: {image: app, x-warren: {https: [a.test]}}}"
+    let set = try Documents().stack(base, "services: {web: {x-warren: {https: ['a.test:81', b.test]}}}")
+    #expect(set.services[0].spec.https.map(\.description) == ["a.test:81", "b.test"])
+  }
+
   @Test(arguments: [
     "''", "true", "192.0.2.1", "'https://a.test'", "a.test/path", "'a.test:0'", "'a.test:65536'", "'a.test:'",
-    "bücher.test", "'a.*.test'", "'*.test'", "'-a.test'", "'a.test`)'", "'{{ 1 }}.test'", "[a.test, A.test]", "{a: b}",
-    "a..test",
+    "bücher.test", "'a.*.test'", "'*.test'", "'-a.test'", "'a.test`)'", "'{{ 1 }}.test'", "{a: b}", "a..test",
   ])
   func mistakesAreRefused(value: String) {
     #expect(throws: (any Error).self) { try https(value) }
