@@ -91,8 +91,11 @@ struct BackupRestorer {
     var fetch = SnapshotFetch(item.snapshot, from: try context.backups.access(destination), into: volume)
     // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
-    let wasFile = item.record.labels[RelativePaths.fileLabel] != nil
-    if !request.newName.isEmpty || wasFile { fetch.fileName = item.snapshot.top }
+    if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
+    // The snapshot may be from before a failover put the file into a volume.
+    if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {
+      fetch.fileName = name
+    }
     return fetch
   }
 
