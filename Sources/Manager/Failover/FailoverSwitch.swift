@@ -58,6 +58,7 @@ struct FailoverSwitch {
 
   /// Moves what else would hold the users on the old node: their pins, and their volumes that have no data yet.
   private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
+    try transaction.stopFollowers(of: records, to: target, now: now)
     let placement = StandbyPlacement(records, in: transaction.view)
     for user in placement.users {
       guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {

@@ -51,6 +51,14 @@ extension StoreTransaction {
     operation.copies = []
   }
 
+  /// Stops the tasks that have to follow this data to its node, also those that only share a user's network.
+  mutating func stopFollowers(of records: [ClusterVolume], to node: NodeID, now: Timestamp) throws {
+    for user in StandbyPlacement(records, in: view).users where user.slot > 0 {
+      let placed = view.tasks(ofService: user.service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }
+      try stop(placed.filter { $0.slot == user.slot && $0.nodeID != node }, now: now)
+    }
+  }
+
   /// Makes the node that has a group's data now its primary, under a new epoch.
   mutating func handOver(_ id: StandbyGroupID, to node: NodeID, after failover: StandbyGroup.Failover? = nil) throws {
     guard var group = view.standbyGroups[id], group.primary != node else { return }

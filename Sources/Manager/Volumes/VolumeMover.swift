@@ -119,6 +119,7 @@ struct VolumeMover {
           Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
         }
       }
+      try transaction.stopFollowers(of: volumes, to: target, now: store.now())
       for volume in volumes {
         try transaction.switchToCopy(of: volume, on: target, hasData: copied.contains(volume.id), now: store.now())
       }
