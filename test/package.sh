@@ -17,7 +17,7 @@ tar -C "$work" -xf "$work"/*.tar.gz
 "$work/bin/warren" version
 grep -qx 'ExecStart=/usr/local/bin/warren start' "$work/lib/systemd/system/warren.service"
 dpkg-deb --extract "$work"/*.deb "$work/deb"
-grep -o 'examples/[a-z]*/compose.yaml' docs/guides/own-traefik.md | while read -r example; do
+grep -oh 'examples/[a-z]*/compose.yaml' docs/guides/{own-traefik,high-availability}.md | while read -r example; do
   cmp "$example" "$work/share/warren/$example"
   cmp "$example" "$work/deb/usr/share/warren/$example"
 done

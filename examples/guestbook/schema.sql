@@ -1,0 +1,1 @@
+create table entries (id bigint generated always as identity primary key, body text not null);
