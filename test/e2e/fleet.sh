@@ -176,3 +176,13 @@ fleet_down() {
   for name in /run/netns/"$FABRIC"-site*; do ip netns del "$(basename "$name")" 2>/dev/null || true; done
   ip netns del "$FABRIC" 2>/dev/null || true
 }
+
+# with_systemd_stub COMMAND...: a daemon that it starts can be stopped with begin_shutdown.
+with_systemd_stub() {
+  mkdir -p "$MACHINE/systemd"
+  printf '#!/bin/sh\necho stopping\n' >"$MACHINE/systemd/systemctl"
+  chmod +x "$MACHINE/systemd/systemctl"
+  PATH=$MACHINE/systemd:$PATH "$@"
+}
+# begin_shutdown HOST: stops its daemon as systemd does when the machine shuts down.
+begin_shutdown() { on "$1" mkdir -p /run/systemd/system && signals TERM "$1"; }

@@ -20,6 +20,7 @@ extension Agent {
         for container in wave { group.addTask { await self.stop(container) } }
       }
     }
+    await reconcilers.shutDown()
   }
 
   /// Groups to stop one after the other: a service's containers come before those of the services it starts after.

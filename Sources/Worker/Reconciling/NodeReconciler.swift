@@ -42,6 +42,9 @@ package protocol NodeReconciler: Sendable {
   /// Adds what the managers need to know about this node.
   func describe(_ node: NodeDescription) async -> NodeDescription
 
+  /// The machine is shutting down, and its containers have stopped. The network is still up.
+  func shutDown() async
+
   /// Cleans up a node that has left the cluster, after its last container is gone.
   func leave() async
 }
@@ -61,5 +64,6 @@ extension NodeReconciler {
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async throws {}
   package func describe(_ node: NodeDescription) async -> NodeDescription { node }
   package func login(for image: String) async -> RegistryLogin? { nil }
+  package func shutDown() async {}
   package func leave() async {}
 }

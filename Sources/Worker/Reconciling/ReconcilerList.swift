@@ -85,6 +85,10 @@ package struct ReconcilerList: NodeReconciler {
     return node
   }
 
+  package func shutDown() async {
+    for element in elements.reversed() { await element.shutDown() }
+  }
+
   package func leave() async {
     for element in elements.reversed() { await element.leave() }
   }

@@ -20,6 +20,7 @@ actor ReplicaFeeder {
   private static let mostLivePasses = 4
   /// With the writers stopped there is usually nothing to freeze, and the last pass may take its time.
   private static let finalFreeze = Duration.seconds(600)
+  private static let shutdownLimit = Duration.seconds(180)
 
   private let source: any ReplicaSource
   private let store: ReplicaStore
@@ -44,6 +45,10 @@ actor ReplicaFeeder {
 
   var statuses: [ReplicaStatus] { groups.values.map(\.status) }
 
+  private var scheduled: [Group] {
+    groups.values.filter { !$0.plan.isTemporary && !$0.plan.isPromoting && $0.plan.standbyNode != nil }
+  }
+
   /// - Parameter plans: those that name this node as the primary.
   func follow(_ plans: [String: StandbyPlan]) {
     for (id, group) in groups where plans[id]?.continues(group.plan) != true {
@@ -61,15 +66,33 @@ actor ReplicaFeeder {
 
   /// Sends the copy that has been due for longest, if there is one.
   func sendDueCopy() async {
-    let waiting = groups.values.filter {
-      !$0.plan.isTemporary && !$0.plan.isPromoting && $0.plan.standbyNode != nil && !jobs.isBusy($0.plan.id)
-    }
+    let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) }
     guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }), group.schedule.due <= now().uptime else {
       return
     }
     // A failure is in the group's status.
     _ = try? await jobs.run(group.plan.id, isPreemptible: true) {
       try await self.send(group.plan, .copy(maxFreeze: group.plan.policy.maxFreeze)) { _, _ in }
+    }
+  }
+
+  /// Sends what the stopped containers have written, so that a failover after a shutdown loses nothing.
+  func sendLastCopies() async {
+    await withDiscardingTaskGroup { tasks in
+      for plan in scheduled.map(\.plan) { tasks.addTask { await self.sendLastCopy(plan) } }
+    }
+  }
+
+  private func sendLastCopy(_ plan: StandbyPlan) async {
+    do {
+      // A point-in-time copy is consistent even if a container did not stop.
+      _ = try await withDeadline(Self.shutdownLimit, clock: clock) {
+        try await self.jobs.run(plan.id, isPreemptible: false) {
+          try await self.send(plan, .copy(maxFreeze: Self.finalFreeze)) { _, _ in }
+        }
+      }
+    } catch {
+      logger.warning("replica.not-sent-at-shutdown", metadata: ["group": "\(plan.id)", "error": "\(error)"])
     }
   }
 

@@ -63,6 +63,8 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.continuation.yield() }
 
+  package func shutDown() async { await feeder.sendLastCopies() }
+
   package func leave() async {
     await take(.complete([]))
     await cleanUp()

@@ -63,14 +63,10 @@ kill_keepalived "$holder"
 moves "a killed keepalived leaves no address behind"
 
 echo "  -- a shutdown"
-mkdir "$MACHINE/systemd"
-printf '#!/bin/sh\necho stopping\n' >"$MACHINE/systemd/systemctl"
-chmod +x "$MACHINE/systemd/systemctl"
 for host in h1 "$(other)"; do check "$host starts" starts "$host" start; done
-PATH=$MACHINE/systemd:$PATH starts "$holder" start
+with_systemd_stub starts "$holder" start
 settles
-on "$holder" mkdir -p /run/systemd/system
-signals TERM "$holder"
+begin_shutdown "$holder"
 moves "the holder hands it over"
 check "its daemon ends" eventually 60 is_off "$(other)"
 check "after its keepalived" has_no_keepalived "$(other)"
