@@ -23,6 +23,40 @@ struct SnapshotFormatTests {
     w9kGEJze2Y8DGgwIxrXD2QYQnN7ZjwMSFGd5NnFwamI4Z2VqN3hoYWhrdjQ3GgdwcnVuaW5nYgA=
     """
 
+  /// From a running cluster: only the objects that this format adds to, without their PEM texts.
+  private static let format11 = """
+    CAsQLxqsAQoUbTc2ZnBmMWZ3anpkcTMxMG5rM3gSHQglEgwIgITF2QYQi6nemAMaCwilhMXZBhDeubYUKAJYCmIMMTAuNzIuMC4wLzEz4ghfChFh
+    ZG1pbkBleGFtcGxlLmNvbRIdaHR0cHM6Ly8xMC4yNTAuMC4xMzoxNDAwMC9kaXIiDHRyYWVmaWs6djMuN4IKHAoLMTAuMjUwLjAuNTASDTEwLjI1
+    MC4wLjAvMjToCAEqoQEKFHg5eXFydGp2Z2huamFxM2J3MDhmEh4IEBIMCJKExdkGEKLIt68CGgwIkoTF2QYQosi3rwIaWQoDd2ViGgIIASoqCg8K
+    CHdlYjpkZW1vigECCAEiBggBEgIIASoNCgtub2RlLmlkPT1oMTABMgwIASoGEIDKte4BMAHiCBMKD2FwcC5leGFtcGxlLmNvbRBQIAFiDDEwLjc5
+    LjE3LjIzOEqIAQoUa2UwZ3MxNndjOHJmeGFmMmRmMzUSHQgvEgwIroTF2QYQxIqahwEaCwivhMXZBhCn9cg7GgRkYXRhKgVsb2NhbDoCaDFCFGtl
+    MGdzMTZ3YzhyZnhhZjJkZjM1SAFgAYoBBAoCZGKSAQwIroTF2QYQv6+hmQKiBg8SAggeGAEiAwiEByoCCAXCAcYBChQ0NmRuM3hyYmRuaHB4MmN0
+    NWt2ORIcCC8SCwivhMXZBhCn9cg7GgsIr4TF2QYQp/XIOxosChRrZTBnczE2d2M4cmZ4YWYyZGYzNRIUa2UwZ3MxNndjOHJmeGFmMmRmMzUiDxIC
+    CB4YASIDCIQHKgIIBSoCaDEyAmgyOAFAAUpFAXqEqyWBSbzadR2UMlrvlr1uhXQl378okhwnryo9ajbrLl///hHvLTyScpGkvpnlpbXFmu6N0MeU
+    lC/H5svDmL9di7yAygHWAwoUbWpzNnJycDY5eDZzbmhhc3BlMTESHAgjEgsIk4TF2QYQqsydEhoLCKGExdkGEIHf4nMaD2FwcC5leGFtcGxlLmNv
+    bSABMowDEogCAXqEqyWBSbza1hRoDSE5cp9ZlmlCIsRyVgI/YkZCd/I8lugimeIzjg0TPMeyrxOO/eKDQd4fxRiKWTXHrBQQNOtwLditQq7s+kog
+    rG7GyAcDWMcCJT2AKkydIEpvBIqHXAxZQWD0xib1X11DfuNKjnpiC0rfQ+J4Epo27hjHbasBrH4cV1v2j+7f+WN9ae9tbYDEsUjvtVcQcZbqDmiE
+    qEUEV5RtbAXA/5bGqibpzOeiAgnfBwxX3daBF2BgK/0LayJB1dV2J7RxRZisVy6VyOqHgieWhJvh+U0rWf/1ArmQBj2JSlrQufDGimt1DilfbaBF
+    bMfNEGb+1vMCXlMCpM3GrRSuLSWhGg9hcHAuZXhhbXBsZS5jb20iBgighMXZBioGCJ/Sn90GMiBDTj1QZWJibGUgSW50ZXJtZWRpYXRlIENBIDdm
+    NDBmNzoQNWI1MGQwYTBhZWQ2N2IwNUIdaHR0cHM6Ly8xMC4yNTAuMC4xMzoxNDAwMC9kaXJKCwihhMXZBhDglbhz0gHXAgoHYWNjb3VudBIcCCMS
+    CwiThMXZBhCqzJ0SGgsIoYTF2QYQgd/icxoRYWRtaW5AZXhhbXBsZS5jb20ipwEBeoSrJYFJvNqZBoRNg1WmYdA9dQ30CrgxpiGr+ipHxyvOWtWy
+    Qh0OnfMJPoFOVoUkcq51Y95Y2cZRSQoy+aefsJxYWmhmFkolpD0uOHHlq9ffmOWFrGipYFS/Nfh5oLEq7UNHm6T/CSb0qqXbcmiDpu9oGoHRYkgd
+    C0fbDMaqmkCSJdP11ZzY3bHlfG0si5mRxCDcHOIrIedL52dMbeEB4bu2RfN4nyordzd4TVNWemwwY0lfMFNFeklFcE41UWl0QllvdUsxLVdxUHZK
+    MERtcjFkbzJECg9hcHAuZXhhbXBsZS5jb20SHWh0dHBzOi8vMTAuMjUwLjAuMTM6MTQwMDAvZGlyGgsIm4TF2QYQ/sX7ISIFCP/N2gM=
+    """
+
+  @Test func format11OpensWhole() throws {
+    let bytes = Array(try #require(Data(base64Encoded: Self.format11, options: .ignoreUnknownCharacters)))
+    let view = try StoreView(snapshot: bytes, index: 47)
+    #expect(view.cluster?.ingress?.address?.ip.description == "10.250.0.50")
+    #expect(view.service(named: "web")?.spec.https == [HTTPSName(host: "app.example.com", port: 80)])
+    #expect(view.volume(named: "data")?.standby?.interval == .seconds(30))
+    #expect(view.standbyGroups.first?.standbyNode == "h2")
+    #expect(view.certificates.first?.issued?.names == ["app.example.com"])
+    #expect(view.acmeAccounts.first?.orders.count == 1)
+    #expect(try view.encodeSnapshot() == bytes)
+  }
+
   @Test func format10OpensWhole() throws {
     let bytes = Array(try #require(Data(base64Encoded: Self.format10, options: .ignoreUnknownCharacters)))
     let view = try StoreView(snapshot: bytes, index: 12)
