@@ -45,6 +45,22 @@ package final class CopyStore: Sendable {
     (try? await lookups.run(path, path) { OriginalData.realPath(path) }) ?? path
   }
 
+  /// Whether the directory that a container has at `target` was moved away from `source`. False if that is not known.
+  /// - Parameter root: a descriptor of the container's root, which this closes.
+  package func wasMoved(_ source: String, mountedAt target: String, below root: Int32) async throws -> Bool {
+    let root = try Inode(root)
+    return try await lookups.run(source, source) {
+      let names = target.pathNames.filter { !$0.isEmpty }
+      let mounted = try names.reduce(root as Inode?) { try $0?.entry(RawPath($1.utf8)) }
+      var inside = stat()
+      var outside = stat()
+      guard let mounted, fstat(mounted.descriptor, &inside) == 0, stat(source, &outside) == 0 else { return false }
+      // Editors replace files, and a deleted directory holds no data.
+      guard inside.st_mode & S_IFMT == S_IFDIR, inside.st_nlink > 0 else { return false }
+      return (inside.st_dev, inside.st_ino) != (outside.st_dev, outside.st_ino)
+    }
+  }
+
   package func dataPath(of id: String) -> String? { try? directories.data(id) }
 
   /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing.

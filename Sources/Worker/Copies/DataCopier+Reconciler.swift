@@ -59,6 +59,7 @@ extension DataCopier: NodeReconciler {
     }
     for mount in task.spec.container.mounts where mount.kind == .bind {
       await add(mount.source, isReadOnly: mount.readOnly)
+      if !mount.readOnly { user.binds.append(mount) }
     }
     return user.written.isEmpty && user.read.isEmpty ? nil : user
   }

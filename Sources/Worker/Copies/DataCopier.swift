@@ -107,7 +107,25 @@ package struct DataCopier: DataCopying {
   }
 
   package func locate(_ data: CopiedData) async throws -> OriginalData {
-    try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
+    let original = try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
+    if let path = data.hostPath { try await requireCurrentMounts(within: path) }
+    return original
+  }
+
+  /// A mount stays with its directory when that is renamed, as for a new checkout. The path then has other files.
+  private func requireCurrentMounts(within path: String) async throws {
+    for (id, service, mount) in users.withLockedValue({ $0.binds(within: path) }) {
+      var wasMoved = false
+      // A container that has ended has no mounts.
+      try? await containers.withRoot(of: id) {
+        wasMoved = try await store.wasMoved(mount.source, mountedAt: mount.target, below: $0)
+      }
+      guard wasMoved else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(mount.source) was replaced while \(service) runs, so a copy would lack its data; "
+          + "move the old directory back, or restart the service to use the new one")
+    }
   }
 
   private func whileFrozen(

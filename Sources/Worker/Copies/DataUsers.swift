@@ -10,6 +10,8 @@ struct DataUsers {
     var read: [String] = []
     /// The written paths that pass through a link, and where they lead.
     var links: [String: String] = [:]
+    /// The written bind mounts.
+    var binds: [Mount] = []
 
     func writes(toAnyOf paths: [String]) -> Bool { written.contains { paths.contains(where: $0.overlaps(path:)) } }
   }
@@ -45,6 +47,13 @@ struct DataUsers {
   /// A written mount below `given` that a link leads out of `real`, where `given` itself leads.
   func escapingMount(below given: String, real: String) -> String? {
     users.values.flatMap(\.links).filter { $0.key.isWithin(given) && !$0.value.isWithin(real) }.map(\.key).min()
+  }
+
+  /// The written bind mounts of this path and of those below it.
+  func binds(within path: String) -> [(container: String, service: String, mount: Mount)] {
+    users.flatMap { id, user in
+      user.binds.filter { $0.source.normalisedPath.isWithin(path) }.map { (id, user.service, $0) }
+    }
   }
 
   /// Where a dump of the path may run, best first. One-off commands and jobs may end at any time, and are left out.

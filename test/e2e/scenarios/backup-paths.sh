@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
-# Paths whose backup must fail: one that contains the repository, and one that has lost an inner disk.
+# Paths whose backup must fail: one contains the repository, one has lost an inner disk, and one was replaced.
 machine_power_off
 for library in fleet probes; do
   # shellcheck source=/dev/null
@@ -32,3 +32,11 @@ on h1 umount "$site/disk"
 check "without the inner disk it fails" refuses 1 "$site/disk was a mount point" api backup run --destination outer
 on h1 rmdir "$site/disk"
 check "until the mount point is removed" api backup run --destination outer
+
+check "the service starts" api service start app
+mv "$site" "$site.old"
+mkdir "$site"
+check "a directory that was replaced under it fails" \
+  refuses 1 "was replaced while app runs" api backup run --destination outer
+mv -T "$site.old" "$site"
+check "until it is back" api backup run --destination outer
