@@ -10,7 +10,7 @@ extension ReplicaDirectory {
   package func promote(_ promotion: ReplicaPromotion, now: NodeTime) async throws -> Replica {
     try await finishPromotion()
     let ids = promotion.volumes.mapValues(\.dataID)
-    if let done = ReplicaManifest.read(promotedFile), let copy = done.copy, done.targets?.mapValues(\.dataID) == ids,
+    if let done = ReplicaManifest.read(promotedFile), let copy = done.copy, done.promotedIDs == ids,
       ids.values.allSatisfy(directories.exists)
     {
       return copy.replica(at: now)
@@ -25,7 +25,8 @@ extension ReplicaDirectory {
     for id in ids.values where access(try directories.path(id), F_OK) == 0 {
       throw WarrenError(.alreadyExists, "the node already has a volume \(id); try again")
     }
-    try await move(to: promotion.volumes)
+    // A member that was deleted or restored while its node was down has no other copy in reach.
+    try await move(to: Self.trashRecords(of: copy.contents, now: now).merging(promotion.volumes) { $1 })
     return copy.replica(at: now)
   }
 
@@ -36,13 +37,7 @@ extension ReplicaDirectory {
     }
     try await finishPromotion()
     if let contents = manifest.copy?.contents, !contents.isTemporary, !hasPromoted(epoch: contents.epoch) {
-      let volumes = contents.members.filter { $0.value.sizeBytes != nil }.mapValues { member in
-        let words = member.name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
-        var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + ["standby"]).joined(separator: "-"))
-        volume.deletedAt = now.date
-        return volume
-      }
-      try await move(to: volumes)
+      try await move(to: Self.trashRecords(of: contents, now: now))
     }
     try await directories.discard(path)
   }
@@ -58,10 +53,19 @@ extension ReplicaDirectory {
     }
   }
 
+  private static func trashRecords(of contents: ReplicaContents, now: NodeTime) -> [String: VolumeCopy] {
+    contents.members.filter { $0.value.sizeBytes != nil }.mapValues { member in
+      let words = member.name.split { !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_")) }
+      var volume = VolumeCopy(dataID: VolumeID.random().rawValue, name: (words + ["standby"]).joined(separator: "-"))
+      volume.deletedAt = now.date
+      return volume
+    }
+  }
+
   /// In a switchover, the old primary may send one more copy before it learns of the promotion.
   private func hasPromoted(epoch: UInt64) -> Bool {
     guard let done = ReplicaManifest.read(promotedFile), done.copy?.contents.epoch == epoch else { return false }
-    return done.targets?.values.allSatisfy { directories.exists($0.dataID) } == true
+    return !done.promotedIDs.isEmpty && done.promotedIDs.values.allSatisfy(directories.exists)
   }
 
   private func move(to volumes: [String: VolumeCopy]) async throws {

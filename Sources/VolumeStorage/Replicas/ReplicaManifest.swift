@@ -46,6 +46,9 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
   /// Set when a promotion has begun. By the data id on the primary.
   var targets: [String: Target]?
 
+  /// The new data ids of the targets that do not go to the trash.
+  var promotedIDs: [String: String] { targets?.filter { $0.value.record.deletedAt == nil }.mapValues(\.dataID) ?? [:] }
+
   /// Nil when the file is missing, damaged or of an unknown version.
   static func read(_ file: String) -> ReplicaManifest? {
     guard let bytes = FileManager.default.contents(atPath: file) else { return nil }

@@ -92,6 +92,19 @@ import Testing
     try await pair.expectPromotion()
   }
 
+  @Test func aMemberThatIsNotPromotedGoesToTheTrash() async throws {
+    try await pair.shell("mkdir second; echo kept >second/f")
+    var second = ClusterVolume(id: "w", path: "\(pair.base)/second", on: "a")
+    second.name = "wal"
+    pair.plan.volumes.append(second)
+    try await pair.assign(to: pair.a, pair.b)
+    try await pair.copy()
+    try await pair.promote()
+    try await pair.expectPromotion()
+    await pair.b.replication.leave()
+    #expect(try await pair.shell("cat b/*.trash/data/f") == "kept\n")
+  }
+
   @Test func aCopyAfterAPromotionLeavesNothingInTheTrash() async throws {
     try await pair.promote()
     try await pair.copy()
