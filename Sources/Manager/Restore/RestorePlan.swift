@@ -163,6 +163,9 @@ package struct RestorePlan: Sendable {
     if let old = record.nodeID, old != item.node, record.hold == nil, !view.isReady(old) || record.hostPath != nil {
       texts.append("\(record.placeText) stays there, with what was written since the backup, and is no longer used")
     }
+    if !view.isReady(record.nodeID), let advice = view.failoverAdvice(for: record) {
+      texts.append("\(record.name) has a standby, which may be newer than this backup; \(advice)")
+    }
     return texts.map { record.finding(.dataLeftBehind, $0) }
   }
 }

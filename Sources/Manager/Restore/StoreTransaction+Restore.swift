@@ -46,6 +46,7 @@ extension StoreTransaction {
     for (index, item) in plan.items.enumerated() {
       if item.record.hostPath != nil {
         try settle(path: item.record, on: item.node, now: now)
+        try renewStandbys(overlapping: item.record)
         continue
       }
       var record = stored[index] ?? item.record

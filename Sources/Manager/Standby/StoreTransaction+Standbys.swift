@@ -84,6 +84,15 @@ extension StoreTransaction {
     return texts.map { volume.finding(.standby, $0) }
   }
 
+  /// For a path whose files were replaced in place. It is copied at once, and no older copy takes over unattended.
+  mutating func renewStandbys(overlapping path: ClusterVolume) throws {
+    for var group in view.standbyGroups where view.isReady(group.primary) {
+      guard view.volumes(of: group).contains(where: { $0.isInside(path) || path.isInside($0) }) else { continue }
+      group.generation += 1
+      try put(group)
+    }
+  }
+
   private func requireNoFailover(of volume: ClusterVolume) throws(WarrenError) {
     try volume.requireUnlocked()
     guard view.standbyGroup(of: volume.id)?.promotion != nil else { return }

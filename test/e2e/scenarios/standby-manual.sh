@@ -18,12 +18,24 @@ check "a stack is deployed on h2" deploy h2:shop shop
 write copied
 check "it gets a standby" api volume update shop_rows --standby --every 1h
 check "which is copied" eventually 90 has_standby shop_rows h3
+echo 'a password for tests' >"$FLEET/password"
+mkdir "$FLEET/backups"
+check "a destination is added" api backup add local "$FLEET/backups" --password-file "$FLEET/password"
+check "and gets a backup" api backup run
+run shop_db 'echo mistake >/d/marker'
+api volume update shop_rows --every 2h >/dev/null 2>&1
+standby_has() { on h3 sh -c "grep -x $1 /var/lib/warren/volumes/*.replica/incoming/*/data/marker"; }
+check "the standby gets a mistake" eventually 60 standby_has mistake
+check "the path is restored" api backup restore ./data --alone --yes
+check "which renews the standby" eventually 60 not standby_has mistake
+check "the service runs again" eventually 60 holds h2 copied
 write lost
 api cluster backup "$FLEET/before" >/dev/null 2>&1
 
 echo "  -- the node is lost"
 fleet_power_off h2
 check "status says why it waits" eventually 60 has_condition not-failed-over 'is manual'
+check "a restore points to the standby" refuses 1 'has a standby' api backup restore shop_rows </dev/null
 check "the command says what is lost, and asks" refuses 1 'will be lost' api volume failover ./data </dev/null
 check "it fails over once that is confirmed" tell api volume failover ./data --yes --timeout 2m
 check "and says what became of the path and the old data" told "\./data is now a directory of Warren's" "export $old"
