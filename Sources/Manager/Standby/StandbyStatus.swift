@@ -51,6 +51,7 @@ struct StandbyStatus {
   private mutating func judge(in view: StoreView, now: Timestamp) {
     let absent = [group.primary, group.standbyNode].compactMap(\.self).first { !view.isReady($0) }
     var fault = absent.map { "node \($0) \(view.node($0) == nil ? "was removed" : "is down")" }
+    fault = fault ?? view.node(group.primary)?.obstacleToStandbys
     if fault == nil, report?.problem.isEmpty == false { fault = "the last copy failed" }
     if group.promotion != nil {
       state = .promoting

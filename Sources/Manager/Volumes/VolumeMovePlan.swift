@@ -12,6 +12,8 @@ package struct VolumeMovePlan: Sendable {
   /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
   package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
     func refusal(_ reason: String) -> WarrenError { WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)") }
+    let remedy = view.failoverAdvice(for: volume)
+    if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
     let group = VolumeTies(services: view.services, volumes: view.volumes).group(of: [volume.name])
     // A volume on another node is there because it was never used with this one.
@@ -24,19 +26,21 @@ package struct VolumeMovePlan: Sendable {
         throw refusal("the global service \(global) has one on each node; copy its data with 'warren volume export'")
       }
     }
+    let pathRemedy = remedy ?? "make that a volume first"
     for user in group.users where user.service.spec.task.pinsSlots {
       guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else { continue }
-      throw refusal("\(user.displayName) also writes to \(bind.source) of its node; make that a volume first")
+      throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
     }
     let paths = PathRecords(view.volumes)
     for user in group.users {
       let anchors = paths.anchors(of: user.service.spec.name, slot: user.slot, user.service.spec.task)
       guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
-      throw refusal("\(user.displayName) also needs \(anchor.placeText); make that a volume first")
+      throw refusal("\(user.displayName) also needs \(anchor.placeText); \(pathRemedy)")
     }
     func obstacle(_ node: ClusterNode) -> String? {
       if let obstacle = node.obstacleToVolumes { return obstacle }
       if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
+      if tied.contains(where: { $0.standby != nil }), let obstacle = node.obstacleToStandbys { return obstacle }
       for user in group.users {
         let broken = user.service.spec.task.placement.constraints.first { (try? Constraint(parsing: $0).matches(node)) != true }
         if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }

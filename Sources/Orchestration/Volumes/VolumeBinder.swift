@@ -39,6 +39,7 @@ package struct VolumeBinder {
   private var nodes = NodeDirectory([])
   private var recordsPaths = false
   private var vitalManagers: Set<NodeID> = []
+  private var nodesWithoutStandbys: Set<NodeID> = []
   private var isVerifying = false
   /// While it verifies: the images that are known to have no `VOLUME`.
   private var plainImages: Set<String> = []
@@ -64,6 +65,7 @@ package struct VolumeBinder {
     recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
     nodes = NodeDirectory(transaction.nodes)
     vitalManagers = transaction.nodes.vitalManagers
+    nodesWithoutStandbys = Set(transaction.nodes.filter { $0.description.featureLevel < .availability }.map(\.id))
     isVerifying = transaction.isVerifyingData
     for task in transaction.tasks where isVerifying && task.status.state == .running {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
@@ -122,6 +124,7 @@ package struct VolumeBinder {
     let declared = service(task.serviceID)?.spec.standbys ?? [:]
     let standbys = named.compactMap(\.standby) + Array(declared.values)
     demand.avoided = Set(standbys.compactMap(\.node))
+    if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
     if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
     return demand
   }

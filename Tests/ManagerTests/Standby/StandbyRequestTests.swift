@@ -80,4 +80,13 @@ import WarrenProto
     try site.deploy("repair", ["rows"])
     #expect(site.group?.volumeIDs == ["rows", "wal"])
   }
+
+  @Test func aMoveDoesNotEndAStandby() throws {
+    let site = try StandbySite()
+    try site.enable()
+    try site.node("n3") { $0.description.featureLevel = .volumes }
+    site.refuses("without standbys") {
+      _ = try VolumeMovePlan(moving: try site.view.findVolume("rows"), to: site.view.node("n3"), in: site.view)
+    }
+  }
 }
