@@ -43,7 +43,12 @@ extension ManagerAPI {
     }
     guard let removed, let location = removed.location(toTrash: !request.now, now: store.now()) else { return .init() }
     let result = await Task { await copier.dispose(of: location, in: view) }.value
-    return removed.isPath || !removed.options.isEmpty ? .init() : Self.answer(result, location)
+    var answer: Warren_V1_DeleteVolumeResponse =
+      removed.isPath || !removed.options.isEmpty ? .init() : Self.answer(result, location)
+    if request.now, let node = view.standbyGroup(of: removed.id)?.standbyNode {
+      answer.notes.append("its standby on node \(node) may go to the trash; see: warren volume list --deleted")
+    }
+    return answer
   }
 
   /// An unknown volume, or with `now` one in the trash.

@@ -10,17 +10,20 @@ struct AnonymousVolumeReport {
   private let spec: Warren_V1_ServiceSpec
   private let paths: [String]
   private let hasStarted: Bool
+  /// Its tasks stay with their data, or fail over with it.
+  private let isPinned: Bool
 
   /// - Parameter tasks: its current ones.
   init(_ spec: Warren_V1_ServiceSpec, tasks: [Warren_V1_Task]) {
     self.spec = spec
     paths = Set(tasks.flatMap(\.status.anonymousVolumes)).sorted()
     hasStarted = tasks.contains { $0.status.state == .running }
+    isPinned = spec.task.pin || !spec.standbys.isEmpty || tasks.flatMap(\.volumes).contains(where: \.pins)
   }
 
   var notes: [String] {
     var notes: [String] = []
-    if let first = paths.first, !spec.task.pin, !spec.isGlobal {
+    if let first = paths.first, !isPinned, !spec.isGlobal {
       let isOfStack = spec.labels[ServiceSpec.stackLabel] != nil
       let advice = isOfStack ? "a named volume at \(first)" : "a named volume (--mount NAME:\(first)) or --pin"
       notes.append(

@@ -18,7 +18,8 @@ enum FailoverConditions {
   private static func loss(of records: [ClusterVolume], _ inputs: ConditionInputs) -> Condition? {
     guard let old = records.first, let event = old.superseded, inputs.now - event.at < shownFor else { return nil }
     let names = records.compactMap(\.superseded?.volume)
-    let recovery = old.isPath ? "look in \(old.path) there" : "run 'warren volume export \(old.name) FILE'"
+    let recovery = records.map { $0.isPath ? "look in \($0.path) there" : "run 'warren volume export \($0.name) FILE'" }
+      .joined(separator: ", and ")
     var condition = Condition(
       failedOver, .warning, ConditionSubject("volume", event.volume),
       incident: "\(failedOver)-\(event.at.inWholeSeconds)", since: event.at,

@@ -111,6 +111,10 @@ struct DataReport {
     if record.hold == .lost {
       return record.finding(.dataMissing, "\(start), which waits for its data; see: warren backup restore --lost")
     }
+    if let successor = view.volumes.first(where: { $0.hasReplaced(record) }) {
+      return record.finding(
+        .dataLeftBehind, "\(start), which has failed over and may be outdated; its data is in \(successor.placeText)")
+    }
     let isExcluded = record.nodeID.map { view.service(named: data.service)?.spec.allows($0, in: view) == false } == true
     if !record.options.isEmpty {
       if let node = record.nodeID, view.node(node) == nil, let problem = problem(with: record) {

@@ -89,7 +89,8 @@ extension StoreView {
     let advice =
       volume.standby == nil
       ? "give it one with 'warren volume update \(volume.name) --standby'" : "see: warren volume inspect \(volume.name)"
-    throw WarrenError(.failedPrecondition, "volume \(volume.name) has no standby; \(advice)")
+    throw WarrenError(
+      .failedPrecondition, "volume \(volume.name) has no standby; \(volume.obstacleToStandby ?? advice)")
   }
 
   /// Takes the place of advice to give data up. Nil without a standby.

@@ -81,8 +81,8 @@ struct FailoverSwitch {
     let moved = record.finding(.moved, "\(record.name) is on node \(target), \(state)")
     guard data.old.isPath else { return [moved] }
     let text =
-      "\(record.origin?.path ?? data.old.path) is now a directory of Warren's, the \(record.placeText); "
-      + "the files in \(data.old.placeText) stay there, and are no longer used"
+      "\(record.origin?.path ?? data.old.path) is now \(data.isFile ? "in " : "")a directory of Warren's, "
+      + "the \(record.placeText); \(data.old.placeText) stays there, and is no longer used"
     return [moved, record.finding(.dataLeftBehind, text)]
   }
 

@@ -19,7 +19,7 @@ struct PromotedData {
     record.hold = nil
     guard old.isPath else { return record }
     record.path = ""
-    record.labels[RelativePaths.promotedLabel] = "true"
+    record.labels[RelativePaths.promotedLabel] = old.nodeAndPath
     record.labels[RelativePaths.fileLabel] = isFile ? "true" : nil
     record.labels[ServiceSpec.stackLabel] = old.lastUsers.map(\.stack).first { $0 == old.origin?.project && $0 != "" }
     return record
@@ -32,5 +32,15 @@ extension PromotedData {
   init(_ old: ClusterVolume, at location: DataLocation, of replica: Replica?) {
     let isFile = replica?.fileDataIDs.contains(old.dataID) == true
     self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
+  }
+}
+
+extension ClusterVolume {
+  /// The value of `RelativePaths.promotedLabel` on the volume that has taken the place of this path.
+  var nodeAndPath: String { "\(nodeID ?? ""):\(path)" }
+
+  func hasReplaced(_ record: ClusterVolume) -> Bool {
+    guard record.isPath, let former = labels[RelativePaths.promotedLabel] else { return false }
+    return "\(record.nodeAndPath)/".hasPrefix("\(former)/")
   }
 }

@@ -60,7 +60,9 @@ enum StandbyReview {
       "the standby of volume \($0.name) stays as 'warren volume update' set it, until its settings in the file change"
     }
     guard let policy = placement.upcomingPolicy else {
-      return old.policy == nil || placement.records.isEmpty ? texts : ["\(placement.title) no longer has a standby"]
+      if old.policy == nil || placement.records.isEmpty { return texts }
+      let isKept = placement.records.compactMap { view.standbyGroup(of: $0.id) }.contains(where: view.isStranded)
+      return ["\(old.title) \(isKept ? "keeps its standby only until its node is back" : "no longer has a standby")"]
     }
     if let obstacle = placement.refusal(of: policy), old.upcomingPolicy.flatMap(old.refusal) == nil {
       throw WarrenError(

@@ -51,6 +51,8 @@ task=$(running shop_db '.[0].id')
 check "a deploy from the old directory says that it is not used" says 'has failed over' deploy h2:shop shop
 check "and restarts nothing" equal "$(running shop_db '.[0].id')" "$task"
 check "nor changes the data" holds h3 new
+compose h2:other "$(svc reader '/srv/shop/data:/d:ro')"
+check "a mount of the old directory gets a warning" says 'has failed over' deploy h2:other other --dry-run
 check "the stack is deleted" api stack delete shop
 check "and deployed again" deploy h2:shop shop
 check "with its data" eventually 30 holds h3 new
