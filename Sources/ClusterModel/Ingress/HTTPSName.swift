@@ -27,6 +27,15 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var description: String { port == 0 ? host : "\(host):\(port)" }
+
+  /// The rule of its Traefik router.
+  package var rule: String {
+    guard HostName.isWildcard(host) else { return "Host(`\(host)`)" }
+    return "HostRegexp(`^[^.]+\(host.dropFirst().replacing(".", with: "[.]"))$`)"
+  }
+
+  /// Below the priorities of labels, which may take a path of the host. A wildcard comes last.
+  package var priority: Int { HostName.isWildcard(host) ? -2 : -1 }
 }
 
 extension ServiceSpec {

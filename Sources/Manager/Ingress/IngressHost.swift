@@ -18,19 +18,20 @@ package struct IngressHost: Hashable, Sendable {
   package var id: String { "\(name) \(service)" }
 
   static func list(_ published: [PublishedService]) -> [IngressHost] {
-    var owners: [PublishedService.Claim: [String]] = [:]
-    for service in published {
-      for claim in service.claims { owners[claim, default: []].append(service.name) }
-    }
-    let middlewares = Set(published.flatMap { $0.labels?.middlewares ?? [] })
+    let claims = published.flatMap { service in service.claims.map { (owner: service.name, claim: $0) } }
+    let bySubject = Dictionary(grouping: claims, by: \.claim.subject)
+    let defined = Set(published.compactMap(\.labels).flatMap { $0.middlewares + $0.definitions })
     var hosts: [String: IngressHost] = [:]
     for service in published {
       // Labels from before the ingress was enabled were never checked.
-      let contested = service.claims.filter { owners[$0] != [service.name] }.sorted()
-      for var host in service.namedHosts + service.labelledHosts(middlewares: middlewares) {
-        if let claim = contested.first(where: { $0.affects(host) }) {
-          host.problem = "\(claim) is claimed by the services \(owners[claim]?.abridgedList ?? ""); change one of them"
+      let rivals = service.claims.sorted().flatMap { claim in
+        bySubject[claim.subject, default: []].filter { $0.owner != service.name && claim.conflicts(with: $0.claim) }
+      }
+      for var host in service.namedHosts + service.labelledHosts(defined: defined) {
+        if let rival = rivals.first(where: { $0.claim.affects(host) }) {
+          host.problem = "\(rival.claim) is also claimed by service \(rival.owner); change one of them"
         }
+        if host.problem.isEmpty { host.problem = service.problem(ofPort: host.port) ?? "" }
         if service.backend?.virtualIP == nil { host.problem = "the service is not in the cluster network" }
         hosts[host.id, default: host].merge(host)
       }
@@ -60,16 +61,20 @@ extension PublishedService {
     }
   }
 
-  fileprivate func labelledHosts(middlewares: Set<String>) -> [IngressHost] {
+  fileprivate func problem(ofPort port: UInt16) -> String? {
+    let ports = service.spec.task.ports.filter { $0.transport == .tcp }
+    guard port > 0, candidatePorts?.contains(port) != true, !ports.contains(where: { $0.containerPort == port }),
+      let published = ports.first(where: { $0.hostPort == port })
+    else { return nil }
+    return "\(port) is its port on the node; name the container's port, \(published.containerPort)"
+  }
+
+  fileprivate func labelledHosts(defined: Set<String>) -> [IngressHost] {
     guard let labels else { return [] }
     return labels.routers.flatMap { router in
-      let port = labels.port(of: router) ?? evidentPort ?? 0
-      var problem = ""
-      if !router.isServed {
-        problem = "\(router.prefix.quoted) names no entry point of the ingress; use websecure"
-      } else if let missing = labels.missingMiddlewares(of: router, defined: middlewares).first {
-        problem = "middleware \(missing.quoted) does not exist; define it in the labels of a service"
-      } else if port == 0, let portProblem {
+      let port = labels.port(of: router) ?? labelPort ?? 0
+      var problem = labels.mistake(in: router, defined: defined) ?? ""
+      if problem.isEmpty, port == 0, let portProblem {
         problem = "\(portProblem); add the label traefik.http.services.NAME.loadbalancer.server.port"
       }
       return router.rule.hosts.map {

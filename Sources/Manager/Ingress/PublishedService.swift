@@ -8,11 +8,20 @@ struct PublishedService {
     /// See `TraefikRule.condition`.
     case host(String, condition: String)
     case definition(String)
+    /// Services may share one if they define it alike.
+    case middleware(String, options: String)
+
+    /// Equal for all claims that may conflict.
+    var subject: Claim { if case .middleware(let prefix, _) = self { .definition(prefix) } else { self } }
+
+    func conflicts(with other: Claim) -> Bool {
+      if case .middleware = self { subject == other.subject && self != other } else { self == other }
+    }
 
     var description: String {
       switch self {
       case .host(let name, let condition): "host name \(name)\(condition.isEmpty ? "" : " with this rule")"
-      case .definition(let prefix): "the name in the labels \(prefix.quoted)"
+      case .definition(let prefix), .middleware(let prefix, _): "the name in the labels \(prefix.quoted)"
       }
     }
   }
@@ -36,11 +45,15 @@ struct PublishedService {
 
   var evidentPort: UInt16? { candidatePorts?.count == 1 ? candidatePorts?.first : nil }
 
+  /// For labels that name no port.
+  var labelPort: UInt16? { names.map(\.port).first { $0 > 0 } ?? evidentPort }
+
   var claims: Set<Claim> {
     let routers = labels?.routers.filter(\.isServed) ?? []
     return Set(service.spec.https.map { Claim.host($0.host, condition: "") })
       .union(routers.flatMap { router in router.rule.hosts.map { .host($0, condition: router.rule.condition) } })
       .union(labels?.definitions.map(Claim.definition) ?? [])
+      .union(labels?.middlewares.map { .middleware($0, options: labels?.options(ofMiddleware: $0) ?? "") } ?? [])
   }
 
   /// Its `https`, with the evident port where it names none.
@@ -50,7 +63,7 @@ struct PublishedService {
     guard let address = backend?.virtualIP else { return nil }
     var route = IngressRoute(id: service.id, name: name, virtualIP: address)
     route.hosts = names
-    route.labels = labels?.adapted(for: service.id, port: evidentPort) ?? [:]
+    route.labels = labels?.adapted(for: service.id, port: labelPort) ?? [:]
     return route
   }
 

@@ -7,7 +7,8 @@ extension StoreTransaction {
   /// - Throws: `alreadyExists` for a new claim to what another service has.
   package mutating func claimHosts(of ids: [ServiceID]) throws -> [Finding] {
     try requireIngressProxy()
-    guard ids.contains(where: { view.service($0)?.spec.mayBePublished == true }) else { return [] }
+    let lost = hostsLostToOtherTraefiks()
+    guard ids.contains(where: { view.service($0)?.spec.mayBePublished == true }) else { return lost }
     let published = view.publishedServices
     let changed = published.filter { ids.contains($0.service.id) }
     let before = base.publishedServices
@@ -17,8 +18,18 @@ extension StoreTransaction {
       try claim(service.claims.subtracting(old?.claims ?? []), for: service.name, among: published)
     }
     let names = Set(changed.map(\.name))
-    return IngressHost.list(published).filter { names.contains($0.service) }.compactMap { host in
+    let broken = IngressHost.list(published).filter { names.contains($0.service) }.compactMap { host in
       view.cluster?.ingress == nil ? host.finding(IngressHost.offProblem) : host.finding(host.problem)
+    }
+    return lost + broken
+  }
+
+  private func hostsLostToOtherTraefiks() -> [Finding] {
+    let others = view.servicesOfOtherTraefiks
+    if others.isEmpty { return [] }
+    let kept = Set(view.declaredHosts.map(\.id))
+    return base.declaredHosts.filter { $0.isFromLabels && !kept.contains($0.id) }.compactMap { host in
+      others[host.service].flatMap { host.finding("its labels are now left to the Traefik of service \($0)") }
     }
   }
 
@@ -60,7 +71,7 @@ extension StoreTransaction {
   ) throws {
     guard !claims.isEmpty, var cluster = view.cluster else { return }
     for other in published where other.name != name {
-      guard let taken = other.claims.intersection(claims).min() else { continue }
+      guard let taken = other.claims.filter({ claims.contains(where: $0.conflicts) }).min() else { continue }
       throw WarrenError(
         .alreadyExists,
         "service \(name) cannot have \(taken), because service \(other.name) has it; nothing was changed; "

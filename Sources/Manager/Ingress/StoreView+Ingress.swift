@@ -27,24 +27,38 @@ extension StoreView {
   /// One entry for each host name and service, sorted.
   package var declaredHosts: [IngressHost] { IngressHost.list(publishedServices) }
 
-  /// Sorted by name. Labels count only while the ingress is on, and only if no other Traefik reaches the service.
+  /// Sorted by name. Labels count only while the ingress is on. If another Traefik reaches the service, only those for
+  /// its `https` names do.
   var publishedServices: [PublishedService] {
     let proxy = cluster?.ingress == nil ? nil : ingressProxy
     let entryPoints = proxy?.spec.task.container.entryPoints ?? []
-    let others = proxy == nil ? [] : services.map(\.spec.task).filter(\.isOtherTraefik)
-    let foreignNetworks = Set(others.flatMap(\.memberships).map(\.name))
+    let foreign = servicesOfOtherTraefiks
     return services.compactMap { service in
       if service.deleting { return nil }
-      var labels = proxy == nil ? nil : TraefikLabels(service.spec.labels, entryPoints: entryPoints)
-      if labels != nil {
-        let task = (self.service(named: service.spec.task.networkOf) ?? service).spec.task
-        // The host's network reaches the tasks of all networks.
-        let isForeign =
-          others.contains { $0.network == .host } || task.memberships.contains { foreignNetworks.contains($0.name) }
-        if isForeign { labels = nil }
+      let https = service.spec.https
+      var labels = proxy == nil ? nil : TraefikLabels(service.spec.labels, https: https, entryPoints: entryPoints)
+      if foreign[service.spec.name] != nil {
+        if https.isEmpty { return nil }
+        labels?.keepRouters(for: https)
       }
-      return labels == nil && service.spec.https.isEmpty ? nil : PublishedService(service, labels: labels, in: self)
+      return labels == nil && https.isEmpty ? nil : PublishedService(service, labels: labels, in: self)
     }.sorted { $0.name < $1.name }
+  }
+
+  /// For the name of each service with labels, that of a user's Traefik which reaches it. Empty without the ingress.
+  var servicesOfOtherTraefiks: [String: String] {
+    let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.task.isOtherTraefik)
+    if others.isEmpty { return [:] }
+    var result: [String: String] = [:]
+    for spec in services.map(\.spec) where TraefikLabels(spec.labels, https: spec.https, entryPoints: []) != nil {
+      let networks = Set((service(named: spec.task.networkOf)?.spec ?? spec).task.memberships.map(\.name))
+      // The host's network reaches the tasks of all networks.
+      let near = others.filter {
+        $0.task.network == .host || !networks.isDisjoint(with: $0.task.memberships.map(\.name))
+      }
+      result[spec.name] = near.map(\.name).min()
+    }
+    return result
   }
 
   /// What is wrong with the ingress as a whole.
@@ -53,7 +67,7 @@ extension StoreView {
     let tasks = tasks(ofService: proxy.id).filter { $0.desiredState == .running }
     let nodes = workers(matching: proxy.spec.task.placement.constraints).filter { $0.availability == .active }
     if nodes.isEmpty { return ["no active worker meets the proxy's constraints; see: warren ingress config"] }
-    return nodes.compactMap { node in
+    let faults = nodes.compactMap { node -> String? in
       let own = tasks.filter { $0.nodeID == node.id }
       if node.state != .ready { return "node \(node.id) has no proxy; the node is \(node.state)" }
       if own.contains(where: \.status.isServing) { return nil }
@@ -61,6 +75,10 @@ extension StoreView {
       let reason = own.map(\.status.message).first { !$0.isEmpty } ?? "see: warren service ps \(proxy.spec.name)"
       return "the proxy on node \(node.id) is not ready; \(reason)"
     }
+    let left = Dictionary(grouping: servicesOfOtherTraefiks, by: \.value).map {
+      "the labels of \($0.value.map(\.key).abridgedList) are left to the Traefik of service \($0.key)"
+    }
+    return faults + left.sorted()
   }
 
   /// Why requests for the name fail, apart from its certificate.

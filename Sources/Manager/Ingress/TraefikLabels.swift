@@ -13,6 +13,12 @@ struct TraefikLabels {
     var isHTTP: Bool { prefix.hasPrefix("traefik.http.") }
     /// Port 80 only redirects.
     var isServed: Bool { !entryPoints.subtracting(["web"]).isEmpty }
+
+    /// The prefix of the labels that define what it refers to.
+    func definition(of reference: String, in section: String) -> String {
+      let name = TraefikLabels.withOwnProvider(reference).replacing("@swarm", with: "")
+      return "traefik.\(isHTTP ? "http" : "tcp").\(section).\(name)"
+    }
   }
 
   /// Any other name may be that of a private entry point, whose routers must not become public.
@@ -20,13 +26,26 @@ struct TraefikLabels {
     "http": "web", "https": "websecure", "web-secure": "websecure", "websecured": "websecure", "secure": "websecure",
   ]
 
+  private static let routerOptions: Set<Substring> = [
+    "entrypoints", "middlewares", "observability", "priority", "rule", "rulesyntax", "service", "tls",
+  ]
+
   private(set) var routers: [Router] = []
   private var labels: [String: String] = [:]
 
-  /// Nil unless the labels have `traefik.enable=true`.
-  init?(_ all: [String: String], entryPoints known: Set<String>) {
+  /// Nil unless the labels have `traefik.enable=true`, which `https` implies.
+  /// - Parameter https: the service's names. A router without a rule is for them.
+  init?(_ all: [String: String], https: [HTTPSName] = [], entryPoints known: Set<String>) {
     for (key, value) in all.filter({ $0.key.lowercased().hasPrefix("traefik.") }).sorted(by: <) {
       labels[Self.normalized(key)] = value
+    }
+    if let priority = https.map(\.priority).min(), !labels.isEmpty {
+      var defaults = ["traefik.enable": "true"]
+      for prefix in prefixes(of: "routers") where prefix.hasPrefix("traefik.http.") && labels["\(prefix).rule"] == nil {
+        defaults["\(prefix).rule"] = https.map(\.rule).joined(separator: " || ")
+        defaults["\(prefix).priority"] = String(priority)
+      }
+      labels.merge(defaults) { given, _ in given }
     }
     guard Self.isTrue(labels["traefik.enable"]) else { return nil }
     routers = prefixes(of: "routers").map { prefix in
@@ -49,12 +68,47 @@ struct TraefikLabels {
 
   var middlewares: [String] { prefixes(of: "middlewares") }
 
+  /// Traefik drops a middleware that two services define with different options.
+  func options(ofMiddleware prefix: String) -> String {
+    labels.filter { $0.key.hasPrefix("\(prefix).") }.map { "\($0.key.lowercased())=\($0.value)\n" }.sorted().joined()
+  }
+
+  /// Drops the routers that are not for one of these names.
+  mutating func keepRouters(for https: [HTTPSName]) {
+    let names = Set(https.map(\.host))
+    routers.removeAll { router in
+      names.isDisjoint(with: router.rule.hosts.flatMap(CertificateCoverage.patterns))
+        && !https.contains { router.rule.text.contains($0.rule) }
+    }
+  }
+
+  /// A common mistake for which Traefik disables the router, and what to do.
+  /// - Parameter defined: the middlewares and Traefik services of all published services.
+  func mistake(in router: Router, defined: Set<String>) -> String? {
+    if !router.isServed { return "\(router.prefix.quoted) names no entry point of the ingress; use websecure" }
+    if router.rule.hasSingleQuotes { return "the rule of \(router.prefix.quoted) has single quotes; use backticks" }
+    if let missing = missingMiddlewares(of: router, defined: defined).first {
+      return "middleware \(missing.quoted) does not exist; define it in the labels of a service"
+    }
+    if let name = labels["\(router.prefix).service"], !name.hasSuffix("@internal"),
+      !defined.contains(router.definition(of: name, in: "services"))
+    {
+      return "the Traefik service \(name.quoted) does not exist; define it in labels, or remove the reference"
+    }
+    if let name = labels["\(router.prefix).tls.options"], name != "default" {
+      return "the ingress has no TLS options \(name.quoted); remove that label"
+    }
+    let unknown = labels.keys.filter { key in
+      let parts = key.split(separator: ".")
+      return parts.count > 4 && parts[2] == "routers" && !Self.routerOptions.contains(parts[4])
+    }
+    return unknown.min().map { "Traefik has no label \($0.quoted); correct its spelling" }
+  }
+
   /// The middlewares that the router names and that are not among `defined`. Traefik disables such a router.
   func missingMiddlewares(of router: Router, defined: Set<String>) -> [String] {
-    Self.list(labels["\(router.prefix).middlewares"] ?? "").filter { reference in
-      let name = Self.withOwnProvider(reference).replacing("@swarm", with: "")
-      return !defined.contains("traefik.\(router.isHTTP ? "http" : "tcp").middlewares.\(name)")
-    }
+    Self.list(labels["\(router.prefix).middlewares"] ?? "")
+      .filter { !defined.contains(router.definition(of: $0, in: "middlewares")) }
   }
 
   /// The port that the labels give for the router.

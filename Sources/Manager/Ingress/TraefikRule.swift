@@ -8,14 +8,17 @@ struct TraefikRule {
   private(set) var hosts: [String] = []
   /// Its other matchers, such as a path. Empty when it takes every request for its hosts.
   private(set) var condition = ""
+  /// Traefik rejects them.
+  private(set) var hasSingleQuotes = false
 
   init(_ rule: String) {
     var rest = rule[...]
-    for match in rule.matches(of: /(!\s{0,8})?([A-Za-z]{1,20})\(((?:`[^`]*`|"[^"]*"|[\s,])*+)\)/) {
+    for match in rule.matches(of: /(!\s{0,8})?([A-Za-z]{1,20})\(((?:`[^`]*`|"[^"]*"|'[^']*'|[\s,])*+)\)/) {
       text += rest[..<match.range.lowerBound]
       rest = rest[match.range.upperBound...]
       let matcher = match.2.lowercased()
-      let values = match.3.split { "`\",".contains($0) || $0.isWhitespace }
+      if match.3.first == "'" { hasSingleQuotes = true }
+      let values = match.3.split { "`\"',".contains($0) || $0.isWhitespace }
       guard match.1 == nil, ["host", "hostsni"].contains(matcher) else {
         if matcher != "pathprefix" || values != ["/"] { condition += "\(match.1 == nil ? "" : "!")\(matcher)\(values)" }
         text += match.0

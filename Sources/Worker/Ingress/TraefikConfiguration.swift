@@ -33,7 +33,7 @@ struct TraefikConfiguration {
     for route in routes {
       for entry in route.hosts {
         let name = entry.host.replacing(".", with: "_").replacing("*", with: "_")
-        routers[name] = Self.router(for: entry.host, service: name)
+        routers[name] = Self.router(for: entry, of: route, service: name)
         services[name] = Self.service(at: "\(route.virtualIP)", port: entry.port)
       }
     }
@@ -68,7 +68,7 @@ struct TraefikConfiguration {
     spec.labels = route.labels
     // The virtual IP, not the tasks' addresses.
     spec.labels["traefik.swarm.lbswarm"] = "true"
-    for key in route.labels.keys where key.hasPrefix("traefik.http.routers.") && key.hasSuffix(".rule") {
+    for key in ruleKeys(of: route) {
       let middlewares = "\(key.dropLast("rule".count))middlewares"
       let own = route.labels[middlewares]?.split(separator: ",") ?? []
       spec.labels[middlewares] = (own + ["\(retry)@file"]).joined(separator: ",")
@@ -78,11 +78,18 @@ struct TraefikConfiguration {
     return .service(service)
   }
 
-  /// The priorities are below those of labels, which may take a path of the host, and a wildcard comes last.
-  private static func router(for host: String, service: String) -> [String: Any] {
-    let isWildcard = HostName.isWildcard(host)
-    let rule = isWildcard ? "HostRegexp(`^[^.]+\(host.dropFirst().replacing(".", with: "[.]"))$`)" : "Host(`\(host)`)"
-    return ["rule": rule, "priority": isWildcard ? -2 : -1, "middlewares": [retry], "service": service]
+  /// It leaves out what the service's own labels match. Otherwise a path behind a password would be open whenever
+  /// Traefik drops that path's router.
+  private static func router(for entry: HTTPSName, of route: IngressRoute, service: String) -> [String: Any] {
+    let labelled = ruleKeys(of: route).filter {
+      route.labels["\($0.dropLast("rule".count))entrypoints"]?.contains("websecure") == true
+    }
+    let rule = entry.rule + labelled.compactMap { route.labels[$0] }.map { " && !(\($0))" }.joined()
+    return ["rule": rule, "priority": entry.priority, "middlewares": [retry], "service": service]
+  }
+
+  private static func ruleKeys(of route: IngressRoute) -> [String] {
+    route.labels.keys.filter { $0.hasPrefix("traefik.http.routers.") && $0.hasSuffix(".rule") }.sorted()
   }
 
   private static func service(at address: String, port: UInt16) -> [String: Any] {

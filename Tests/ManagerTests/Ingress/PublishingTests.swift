@@ -79,6 +79,43 @@ import Testing
     #expect(fixture.view.ingressHosts.map(\.name) == ["x.test"])
   }
 
+  @Test func aNewTraefikSaysWhichNamesItTakes() throws {
+    var fixture = try enabled()
+    var guarded = StackFixture.labelled("a", rule: "Host(`x.test`) && PathPrefix(`/admin`)")
+    guarded.https = [try HTTPSName("x.test:80")]
+    try fixture.publish(guarded, StackFixture.labelled("b", rule: "Host(`y.test`)"))
+    let warnings = try fixture.publish(StackFixture.service("own", image: "traefik:v2"), stack: "other")
+    #expect(warnings.map(\.text) == ["y.test is not served: its labels are now left to the Traefik of service own"])
+    #expect(fixture.view.publishedServices.first?.labels?.routers.count == 1)
+  }
+
+  @Test func servicesShareAMiddlewareOnlyIfTheyDefineItAlike() throws {
+    func stripping(_ prefix: String, in name: String) -> ServiceSpec {
+      var spec = StackFixture.labelled(name, rule: "Host(`\(name).test`)")
+      spec.labels["traefik.http.middlewares.strip.stripprefix.prefixes"] = prefix
+      return spec
+    }
+    var fixture = try enabled()
+    let warnings = try fixture.publish(stripping("/api", in: "a"), stripping("/api", in: "b"))
+    #expect(warnings.isEmpty)
+    let error = #expect(throws: WarrenError.self) { try fixture.publish(stripping("/v2", in: "c"), stack: "other") }
+    #expect(error?.code == .alreadyExists)
+  }
+
+  @Test(arguments: [
+    ["routers.a.rule", "Host('x.test')", "single quotes"], ["routers.a.service", "none", "does not exist"],
+    ["routers.a.tls.options", "modern@file", "no TLS options"], ["routers.a.middleware", "auth", "spelling"],
+    ["services.a.loadbalancer.server.port", "8088", "port on the node"],
+  ])
+  func aCommonMistakeInALabelIsAProblem(_ row: [String]) throws {
+    var fixture = try enabled()
+    var spec = StackFixture.labelled("a", rule: "Host(`x.test`)")
+    spec.task.ports = [PublishedPort(hostPort: 8088, containerPort: 80)]
+    spec.labels["traefik.http.\(row[0])"] = row[1]
+    let warnings = try fixture.publish(spec)
+    #expect(warnings.first?.text.contains(row[2]) == true)
+  }
+
   @Test func theEvidentPortComesFromExposeThenPortsThenTheImage() throws {
     var fixture = try enabled()
     var spec = try StackFixture.published("a", "x.test")

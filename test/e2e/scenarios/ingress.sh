@@ -116,6 +116,16 @@ check "a service gets a label that Traefik rejects" api service update shop_db -
 check "a name is removed" api service update agent --https-rm agent.example.com
 check "and is no longer served" eventually 30 has_status 404 agent.example.com
 check "the others still are" fetch ca h1 blog.example.com
+router=traefik.http.routers.locked
+check "https takes a middleware, without a rule or traefik.enable" service locked --https locked.example.com:80 \
+  --label $router.middlewares=lock --label traefik.http.middlewares.lock.basicauth.users=user:none
+check "which guards the name" eventually 30 has_status 401 locked.example.com
+check "the router gets a path" \
+  api service update locked --label-add $router'.rule=Host(`locked.example.com`) && PathPrefix(`/cgi-bin`)'
+check "the rest is open" eventually 30 has_status 200 locked.example.com
+check "and the path is not" has_status 401 locked.example.com /cgi-bin/whoami
+check "a misspelt label is reported" says spelling api service update locked --label-add $router.middleware=x
+check "and does not open the path" eventually 30 has_status 404 locked.example.com /cgi-bin/whoami
 check "no proxy or service was restarted" equal "$(tasks warren-ingress_proxy) $(tasks shop_web)" "$proxies $shop"
 
 echo "  -- disabling"
