@@ -26,6 +26,9 @@ struct IngressDisable: AsyncParsableCommand {
         try operation.requireSuccess()
         response.operation = operation.wire
         text = "✓ Ingress disabled\n  Certificates are kept\n"
+        for node in try await client.allNodes(options.callOptions) where node.state == .down {
+          Terminal.note("warning: node \(node.id) is down, and may keep its proxy and the address until it is back")
+        }
       }
       try format.print(response, id: IngressProxy.stack, text: text)
     }

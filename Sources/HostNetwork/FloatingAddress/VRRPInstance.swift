@@ -23,9 +23,10 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   var priority: Int { max(1, 250 - min(20, max(1, 200 / (peers.count + 1))) * peers.count { $0 < source }) }
 
   /// Needs neither the daemon nor its binary. It has no character that keepalived's parser would expand.
+  /// It accepts what the proxy's readiness check does, so that no update that succeeds takes the address away.
   private static let check =
     "exec 3<>/dev/tcp/127.0.0.1/80 && (echo GET \(IngressProxy.healthPath) HTTP/1.0; echo Host: localhost; echo) >&3"
-    + " && grep -q ^HTTP/1...200 <&3"
+    + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
 
   /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
   func configuration(label: String) -> String {

@@ -9,6 +9,7 @@ package struct IngressStack {
 
   private static let arguments = [
     "--global.checkNewVersion=false",
+    "--log.noColor=true",
     "--ping.manualRouting=true",
     "--entrypoints.web.address=:80",
     "--entrypoints.web.allowACMEByPass=true",
@@ -33,7 +34,7 @@ package struct IngressStack {
 
   package private(set) var spec: ServiceSpec
 
-  /// - Parameter deployed: the proxy as it is. Its image, arguments, environment and constraints are kept.
+  /// - Parameter deployed: the proxy as it is. Its image, arguments, environment, ports and constraints are kept.
   package init(following deployed: ServiceSpec? = nil) {
     var container = ContainerSpec(image: deployed?.task.container.image ?? IngressProxy.defaultImage)
     container.args = deployed?.task.container.args ?? Self.arguments
@@ -50,7 +51,7 @@ package struct IngressStack {
     var task = TaskSpec(container: container)
     task.networks = [NetworkAttachment(name: Self.network)]
     task.networkAliases = ["proxy"]
-    task.ports = [80, 443].map { PublishedPort(hostPort: $0, containerPort: $0) }
+    task.ports = deployed?.task.ports ?? [80, 443].map { PublishedPort(hostPort: $0, containerPort: $0) }
     task.placement.constraints = deployed?.task.placement.constraints ?? []
     task.readiness = HealthCheck(.http(port: 80, path: IngressProxy.healthPath))
     task.readiness?.startPeriod = .seconds(60)
@@ -76,9 +77,7 @@ package struct IngressStack {
           image: \(try Self.scalar(container.image))
           command:\(try Self.list(container.args, indent: 6))
           environment:\(try Self.list(container.env, indent: 6))
-          ports:
-            - {target: 80, published: 80, mode: host}
-            - {target: 443, published: 443, mode: host}
+          ports:\(try spec.task.ports.map(Self.item).joined())
           user: "\(container.user)"
           read_only: true
           cap_drop: [ALL]
@@ -96,6 +95,14 @@ package struct IngressStack {
               constraints:\(try Self.list(spec.task.placement.constraints, indent: 10))
 
       """
+  }
+
+  private static func item(for port: PublishedPort) throws -> String {
+    var fields = ["target: \(port.containerPort)"]
+    if !port.isAssigned { fields.append("published: \(port.hostPort)") }
+    if port.transport == .udp { fields.append("protocol: udp") }
+    if !port.hostIP.isEmpty { fields.append("host_ip: \(try scalar(port.hostIP))") }
+    return "\n      - {\(fields.joined(separator: ", ")), mode: \(port.isMesh ? "ingress" : "host")}"
   }
 
   private static func list(_ items: [String], indent: Int) throws -> String {

@@ -33,8 +33,14 @@ extension StoreTransaction {
     }
   }
 
-  /// Refuses a change that would leave the ingress on without its proxy.
+  /// Refuses a change that would leave the ingress on without a working proxy.
   package func requireIngressProxy() throws(WarrenError) {
+    let arguments = view.ingressProxy?.spec.task.container.args ?? []
+    if let redirection = arguments.first(where: { $0.lowercased().hasPrefix("--entrypoints.web.http.redirections") }) {
+      throw .invalid(
+        "the proxy cannot have \(redirection.quoted)", "that would also redirect its health check",
+        "remove it, since HTTP redirects to HTTPS already")
+    }
     guard view.cluster?.ingress != nil, base.ingressProxy != nil, view.ingressProxy == nil else { return }
     throw WarrenError(
       .failedPrecondition,

@@ -105,7 +105,9 @@ services:
     deploy: {replicas: 0}
     labels: [traefik.enable=true, 'traefik.http.middlewares.mark.headers.customResponseHeaders.X-Mark={{ text }}']
 END
-for name in blog www; do check "$name is served with a certificate" eventually 120 says blog fetch ca h1 $name.example.com; done
+for name in blog www; do
+  check "$name is served with a certificate" eventually 120 says blog fetch ca h1 $name.example.com
+done
 check "a router takes a path of another service's name" equal "$(fetch ca h1 app.example.com /blog/cgi-bin/whoami)" blog
 check "with another service's middleware" says '{{ text }}' fetch ca h1 app.example.com /blog/ -i
 check "a private entry point stays private" has_status 404 admin.example.com
@@ -127,6 +129,12 @@ check "and the path is not" has_status 401 locked.example.com /cgi-bin/whoami
 check "a misspelt label is reported" says spelling api service update locked --label-add $router.middleware=x
 check "and does not open the path" eventually 30 has_status 404 locked.example.com /cgi-bin/whoami
 check "no proxy or service was restarted" equal "$(tasks warren-ingress_proxy) $(tasks shop_web)" "$proxies $shop"
+
+check "a redirection of the health path is refused" refuses 2 'health check' deploy warren-ingress \
+  < <(api ingress config | sed '/command:/a\      - --entrypoints.web.http.redirections.entrypoint.to=websecure')
+port='{target: 443, published: 443, protocol: udp, mode: host}'
+check "the proxy gets a port" deploy warren-ingress < <(api ingress config | sed "/ports:/a\\      - $port")
+check "which its printed stack keeps" says 'Service unchanged' deploy warren-ingress < <(api ingress config)
 
 echo "  -- disabling"
 check "the proxy cannot be deleted alone" refuses 1 'ingress disable' api service delete warren-ingress_proxy
