@@ -12,8 +12,23 @@ struct CertificateCoverage {
     }
   }
 
-  /// The one that the proxies present.
-  func served(for host: String) -> IngressCertificate? { Self.best(in: issued, for: host) }
+  /// The one that the proxies get for this name.
+  func preferred(for host: String) -> IngressCertificate? { Self.best(in: issued, for: host) }
+
+  /// The one that they present. Of several, Traefik 3.7 takes the one whose sorted list of names comes last.
+  func served(for host: String) -> IngressCertificate? {
+    let key = { (certificate: IngressCertificate) in certificate.issued?.names.sorted().joined(separator: ",") ?? "" }
+    return Self.patterns(of: host).flatMap { issued[$0] ?? [] }.filter(isServed).max { key($0) < key($1) }
+  }
+
+  /// Says so when a certificate that is kept for other names, and expires sooner, is presented for this one too.
+  func overlap(at host: String) -> String? {
+    guard let served = served(for: host), let preferred = preferred(for: host), served.source == .imported,
+      served.issued?.notAfter ?? .epoch < preferred.issued?.notAfter ?? .epoch
+    else { return nil }
+    return "certificate \(served.name) also has \(host), and is served for it although it expires sooner; "
+      + "replace or delete that one"
+  }
 
   /// The one that is served, if it keeps the name at its next order. Otherwise the one that is to be.
   func responsible(for host: String) -> IngressCertificate? {
@@ -23,7 +38,7 @@ struct CertificateCoverage {
 
   /// False if others replace it for all of its names. Traefik would prefer its exact name even after it has expired.
   func isServed(_ certificate: IngressCertificate) -> Bool {
-    certificate.issued?.names.contains { served(for: $0)?.id == certificate.id } ?? false
+    certificate.issued?.names.contains { preferred(for: $0)?.id == certificate.id } ?? false
   }
 
   /// A wildcard stands for exactly one label (RFC 9525, 6.3).

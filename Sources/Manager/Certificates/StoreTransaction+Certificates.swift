@@ -87,7 +87,9 @@ extension StoreTransaction {
         "\(refusal); it lacks \(lost.abridgedList), for which the one that it replaces is in use; "
           + "first run: warren certificate delete --force \(certificate.argument)")
     }
-    if !CertificateCoverage(view.certificates).isServed(certificate) {
+    let coverage = CertificateCoverage(view.certificates)
+    warnings += issued.names.compactMap(coverage.overlap).prefix(1)
+    if !coverage.isServed(certificate) {
       warnings.append("it is not served, because others for its names expire later; delete those to use it")
     }
     return CertificateImport(id: certificate.id, warnings: warnings)

@@ -32,7 +32,8 @@ extension StoreView {
       let expiry = planner.coverage.served(for: host.name)?.issued?.notAfter
       let text = problem.map { "\($0.summary); \($0.nextStep)" }
       let waiting = expiry == nil ? "its certificate is being ordered" : ""
-      result[host.name] = HostCertificate(expiresAt: expiry, problem: text ?? waiting)
+      let overlap = planner.coverage.overlap(at: host.name)
+      result[host.name] = HostCertificate(expiresAt: expiry, problem: text ?? overlap ?? waiting)
     }
     for host in planner.uncovered { add(host, planner.problem(ofUncovered: host.name)) }
     for certificate in certificates {

@@ -47,6 +47,15 @@ import Testing
     #expect(site.orders.isEmpty && site.conditions.isEmpty && site.view.certificates.count == 1)
   }
 
+  @Test func ofOverlappingCertificatesTheOneThatTraefikServesIsReported() throws {
+    try site.importing(names: "zz.example.com", app, age: 30)
+    let newer = try TestCertificate([app], from: site.now)
+    let warnings = try site.importing(newer.pem, key: newer.key)
+    #expect(warnings.contains { $0.hasPrefix("certificate zz.example.com also has") })
+    let older = try #require(site.view.certificates.named("zz.example.com")?.issued)
+    #expect(site.view.hostCertificates(now: site.now)[app]?.expiresAt == older.notAfter)
+  }
+
   @Test func aRunningOrderDoesNotReplaceAnImport() throws {
     let order = try #require(try site.start().first)
     try site.importing(names: app)
