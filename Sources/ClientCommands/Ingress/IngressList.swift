@@ -30,7 +30,7 @@ struct IngressList: AsyncParsableCommand {
 
   private static func addressLine(_ ingress: Warren_V1_GetIngressResponse) -> String {
     guard ingress.settings.hasAddress else { return "" }
-    func list(_ nodes: [String]) -> String { nodes.isEmpty ? "no node" : nodes.joined(separator: ", ") }
+    func list(_ nodes: [String]) -> String { nodes.isEmpty ? "no node that is up" : nodes.joined(separator: ", ") }
     return SafeText.lines(
       "\nFloating address \(ingress.settings.address.ip): held by \(list(ingress.addressHolders)); "
         + "can move to \(list(ingress.addressBackups))\n")

@@ -43,13 +43,22 @@ enum AddressConditions {
     condition.services = [IngressProxy.service]
     if backups.isEmpty { return condition }
     // keepalived outlives the daemon, so the backups may be hearing a node that counts as down.
-    let silent = view.nodes.filter { $0.state == .down }.compactMap(view.addressState)
-    if silent.contains(.holding) || silent.contains(.backup) { return nil }
+    let silent = view.nodes.filter { $0.state == .down }
+      .filter { [.holding, .backup].contains(view.addressState(of: $0)) }
     // The former holder's report may be the latest change.
     let members = view.nodes.filter { $0.roles.contains(.worker) }
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
+    if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }
     condition.nextStep = "see keepalived's lines in the system log of \(backups.map(\.id).abridgedList)"
     return settled(condition, inputs)
+  }
+
+  private static func stale(_ address: FloatingAddress, on nodes: [NodeID], since: Timestamp) -> Condition {
+    Condition(
+      "address-stale", .critical, .cluster, since: since,
+      summary: "the floating address \(address.ip) seems to be held by a node that is down (\(nodes.abridgedList)), "
+        + "whose proxy does not reach tasks that were started since",
+      nextStep: "start Warren there or restore its link to the managers; or shut that machine down")
   }
 
   private static func settled(_ condition: Condition, _ inputs: ConditionInputs) -> Condition? {

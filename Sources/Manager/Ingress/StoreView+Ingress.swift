@@ -69,7 +69,7 @@ extension StoreView {
     if nodes.isEmpty { return ["no active worker meets the proxy's constraints; see: warren ingress config"] }
     let faults = nodes.compactMap { node -> String? in
       let own = tasks.filter { $0.nodeID == node.id }
-      if node.state != .ready { return "node \(node.id) has no proxy; the node is \(node.state)" }
+      if node.state != .ready { return "node \(node.id) is \(node.state), so its proxy is off or has old routes" }
       if own.contains(where: \.status.isServing) { return nil }
       if node.description.featureLevel < .availability { return "node \(node.id) has no proxy; upgrade Warren there" }
       let reason = own.map(\.status.message).first { !$0.isEmpty } ?? "see: warren service ps \(proxy.spec.name)"

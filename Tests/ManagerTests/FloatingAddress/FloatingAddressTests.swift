@@ -109,13 +109,13 @@ import Testing
     #expect(kinds == ["address-unheld"])
   }
 
-  @Test mutating func aHolderWithoutItsDaemonStillCounts() throws {
+  @Test mutating func aHolderWithoutItsDaemonIsACondition() throws {
     try enable()
     try report("n1", .holding)
     try report("n2", .backup)
     try site.lose("n1")
     try site.pass(60)
-    #expect(kinds.isEmpty)
+    #expect(kinds == ["address-stale"])
     try report("n2", .proxyNotReady)
     #expect(kinds == ["address-unheld"])
   }
