@@ -29,6 +29,12 @@ extension StoreTransaction {
       try setAccountKey(P256.Signing.PrivateKey(), email: settings.email, sealer: sealer)
     }
     try clampOrderTimes(to: now)
+    // After a mistyped server is corrected, a certificate of the right one needs no order.
+    for var certificate in view.certificates where certificate.failure?.knownCause == .acmeServer {
+      guard certificate.failure?.inputs != view.orderInputs(of: certificate) else { continue }
+      certificate.failure = nil
+      try put(certificate)
+    }
     let planner = OrderPlanner(view, now: now)
     for certificate in planner.obsolete { try remove(certificate) }
     for name in planner.missing { try put(IngressCertificate(id: .random(), names: [name], source: .automatic)) }

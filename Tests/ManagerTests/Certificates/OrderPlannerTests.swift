@@ -112,6 +112,16 @@ import WarrenProto
     #expect(site.orders.count == 2)
   }
 
+  @Test func correctingAMistypedServerOrdersNothing() throws {
+    try site.run()
+    try site.stack.enableIngress { $0.acmeServer = "https://ca.test/dri" }
+    site.failure = .acmeServer
+    try site.run()
+    try site.stack.enableIngress { $0.acmeServer = "https://ca.test/dir" }
+    try site.run(hours: 1)
+    #expect(site.orders.count == 2 && site.conditions.isEmpty)
+  }
+
   @Test func aWildcardCoversOneLabelAndReplacesAutomaticCertificates() throws {
     try site.run()
     try site.add("*.example.com")
