@@ -72,7 +72,7 @@ extension ManagerAPI {
       }
       let volume = try transaction.view.findVolume(request.id)
       try volume.requireUnlocked()
-      try transaction.view.requireNoLastCopy(of: volume)
+      try transaction.view.requireNoStandby(toRelease: volume)
       guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
       try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
       if volume.isPath { return (volume.id, try dataPlan(survey).release(volume, in: &transaction)) }

@@ -22,7 +22,7 @@ extension StoreView {
   }
 
   /// - Throws: `failedPrecondition` while its standby may be all that is left of the volume.
-  package func requireNoLastCopy(of volume: ClusterVolume) throws(WarrenError) {
+  func requireNoLastCopy(of volume: ClusterVolume) throws(WarrenError) {
     guard let group = standbyGroup(of: volume.id), let standby = group.standbyNode, isStranded(group) else { return }
     guard node(standby) != nil else { return }
     throw WarrenError(
@@ -32,13 +32,29 @@ extension StoreView {
         + "or give it up with 'warren volume update \(volume.name) --no-standby --force'")
   }
 
+  /// For data that its node has lost. Nil without a standby.
+  func lossAdvice(for record: ClusterVolume) -> String? {
+    let member = outermost(record)
+    guard let group = standbyGroup(of: member.id), let standby = group.standbyNode.flatMap(node) else { return nil }
+    return "to use its standby on node \(standby.id), stop Warren on \(group.primary) and run "
+      + "'warren volume failover \(member.name)'; to give that up: warren volume update \(member.name) --no-standby"
+  }
+
+  /// - Throws: `failedPrecondition` for any volume with a standby, because a node that is up may have lost the data.
+  package func requireNoStandby(toRelease volume: ClusterVolume) throws(WarrenError) {
+    try requireNoLastCopy(of: volume)
+    guard let advice = lossAdvice(for: volume) else { return }
+    throw WarrenError(.failedPrecondition, "volume \(volume.name) was not released; \(advice)")
+  }
+
   /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless that is forced.
   package func standbyNotes(forRemovalOf node: NodeID, force: Bool) throws(WarrenError) -> [String] {
     let groups = standbyGroups.filter { $0.move == nil && $0.standbyNode != nil }
     let copied = groups.filter { $0.standbyNode == node }.flatMap(volumes(of:))
     for volume in copied where !force { try requireNoLastCopy(of: volume) }
     let own = groups.filter { $0.primary == node }.flatMap(volumes(of:)).map(\.name)
-    var notes = own.isEmpty ? [] : ["'warren volume failover' can bring these back: \(own.abridgedList)"]
+    let way = "by themselves with 'auto', or else with 'warren volume failover'; \(StandbyPolicy.lossWarning)"
+    var notes = own.isEmpty ? [] : ["but \(own.abridgedList) can fail over, \(way)"]
     if !copied.isEmpty {
       notes.append("these have no standby until another node has a copy: \(copied.map(\.name).abridgedList)")
     }

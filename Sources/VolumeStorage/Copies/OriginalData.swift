@@ -1,3 +1,4 @@
+import CLinux
 import ClusterModel
 import FileCopy
 import Foundation
@@ -13,6 +14,8 @@ package struct OriginalData: Sendable {
   package let path: String
   /// As the user gave it; nil for a directory of Warren's.
   package private(set) var hostPath: String?
+  /// Differs when a user's directory was made anew. Nil for a file, since programs save those by replacing them.
+  package private(set) var identity: String?
 
   /// Blocks.
   /// - Parameter hostPath: nil for a volume's own directory.
@@ -35,11 +38,16 @@ package struct OriginalData: Sendable {
       throw WarrenError(.dataLoss, "\(given) had data and is empty; its disk may not be mounted at \(point); mount it")
     }
     try InnerMounts(of: id, in: directories).check(below: path)
+    // A new directory may get the inode of a deleted one. Device numbers may change with a boot.
+    if let stamp = try? FileStamp(try open()), stamp.type == S_IFDIR {
+      identity = "\(stamp.inode) \(clinux_birth(path))"
+    }
   }
 
   /// A copy or a replica, which no container can reach.
-  package init(ownPath: String, name: String) {
+  package init(ownPath: String, name: String, identity: String? = nil) {
     self.name = name
+    self.identity = identity
     path = Self.realPath(ownPath) ?? ownPath
   }
 

@@ -6,6 +6,8 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
     package var baseName: String
     /// Nil for a volume that has had no data yet.
     package var sizeBytes: Int64?
+    /// See `OriginalData.identity`.
+    package var identity: String?
 
     package init(name: String, baseName: String, sizeBytes: Int64?) {
       self.name = name
@@ -28,4 +30,13 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
   }
 
   var idsWithData: Set<String> { Set(members.filter { $0.value.sizeBytes != nil }.keys) }
+
+  /// With only the members that `next` lacks, or has from another directory.
+  func replaced(by next: ReplicaContents) -> ReplicaContents {
+    var rest = self
+    rest.members = members.filter { id, old in
+      old.sizeBytes != nil && (next.members[id] == nil || next.members[id]?.identity != old.identity)
+    }
+    return rest
+  }
 }

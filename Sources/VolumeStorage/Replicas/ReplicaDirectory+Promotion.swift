@@ -42,7 +42,32 @@ extension ReplicaDirectory {
     try await directories.discard(path)
   }
 
+  /// The data of `old` that `contents` does not continue. Its node may have lost it, so it is not just overwritten.
+  func replaced(
+    of old: ReplicaManifest.Copy?, by contents: ReplicaContents, now: NodeTime
+  ) -> ReplicaManifest.Replaced? {
+    guard var copy = old, copy.trees.contains(.spare), !hasPromoted(epoch: copy.contents.epoch) else { return nil }
+    copy.contents = copy.contents.replaced(by: contents)
+    copy.trees = [.spare]
+    if copy.contents.members.isEmpty { return nil }
+    return .init(copy: copy, targets: Self.trashRecords(of: copy.contents, now: now).mapValues { .init($0) })
+  }
+
+  func trashReplaced() async throws {
+    var manifest = manifest
+    guard let replaced = manifest.replaced.take() else { return }
+    try await BlockingExecutor.run {
+      for (id, target) in replaced.targets {
+        // After a crash it may have reached the trash, and left it again.
+        do { try install(id, of: replaced.copy, as: target) } catch Errno.noSuchFileOrDirectory {}
+      }
+      try VolumeDirectories.syncBlocking([directories.root])
+    }
+    try await save(manifest)
+  }
+
   func finishPromotion() async throws {
+    try await trashReplaced()
     let manifest = manifest
     guard let targets = manifest.targets, let copy = manifest.copy else { return }
     try await BlockingExecutor.run {
@@ -75,7 +100,7 @@ extension ReplicaDirectory {
     if (try? CopyRoom(in: path).requireReserve()) == nil {
       try await prune(tree == .incoming ? .spare : .incoming, keeping: [])
     }
-    manifest.targets = volumes.mapValues { ReplicaManifest.Target(dataID: $0.dataID, record: StoredRecord($0)) }
+    manifest.targets = volumes.mapValues { .init($0) }
     try await save(manifest)
     try await finishPromotion()
   }

@@ -96,7 +96,8 @@ package struct ReplicaDirectory: Sendable {
     manifest.token = token
     if let contents {
       try check(contents, replacing: old?.contents)
-      let isSame = isUnchanged && old?.contents.idsWithData == contents.idsWithData
+      manifest.replaced = replaced(of: old, by: contents, now: moment)
+      let isSame = isUnchanged && manifest.replaced == nil && old?.contents.idsWithData == contents.idsWithData
       manifest.copy = ReplicaManifest.Copy(
         contents: contents, trees: isSame ? old?.trees ?? [] : [.incoming],
         files: contents.idsWithData.filter { type(of: $0, in: .incoming) == S_IFREG }, confirmedAt: moment)
@@ -105,6 +106,7 @@ package struct ReplicaDirectory: Sendable {
     if !isUnchanged { try await VolumeDirectories.syncFileSystem(of: path) }
     try Task.checkCancellation()
     try await save(manifest)
+    try await trashReplaced()
   }
 
   private func check(_ contents: ReplicaContents, replacing old: ReplicaContents?) throws {

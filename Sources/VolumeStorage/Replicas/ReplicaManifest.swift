@@ -37,12 +37,19 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
     var record: StoredRecord
   }
 
+  /// Members of the previous copy that are still in `spare`, on their way to the trash.
+  struct Replaced: Codable, Equatable, Sendable {
+    var copy: Copy
+    var targets: [String: Target]
+  }
+
   private static let currentVersion = 1
 
   private(set) var version = currentVersion
   /// Names the last transfer into `incoming` that ended. See `SentIndex`.
   var token: UInt64?
   var copy: Copy?
+  var replaced: Replaced?
   /// Set when a promotion has begun. By the data id on the primary.
   var targets: [String: Target]?
 
@@ -58,4 +65,8 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
 
   /// Blocks until it is on the disk.
   func write(to file: String) throws { try replaceFile(file, with: JSONEncoder().encode(self)) }
+}
+
+extension ReplicaManifest.Target {
+  init(_ volume: VolumeCopy) { self.init(dataID: volume.dataID, record: StoredRecord(volume)) }
 }

@@ -24,8 +24,8 @@ struct ReplicaReceiver: Sendable {
       switch try await link.receive() {
       case .volume(let id, let sizeBytes): try await receive(try member(id), sizeBytes: sizeBytes)
       case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
-      case .commit(let sizes, let isFenced, let token):
-        let contents = sizes.map { self.contents($0, isFenced: isFenced) }
+      case .commit(let sizes, let identities, let isFenced, let token):
+        let contents = sizes.map { self.contents($0, identities, isFenced: isFenced) }
         return try await directory.commit(contents, token: token, moment: moment)
       default: throw ReplicationMessage.unexpected
       }
@@ -38,13 +38,14 @@ struct ReplicaReceiver: Sendable {
     throw ReplicationMessage.unexpected
   }
 
-  private func contents(_ sizes: [String: Int64], isFenced: Bool) -> ReplicaContents {
+  private func contents(_ sizes: [String: Int64], _ identities: [String: String], isFenced: Bool) -> ReplicaContents {
     var contents = ReplicaContents(epoch: plan.epoch, generation: plan.generation)
     contents.isFenced = isFenced
     contents.isTemporary = plan.isTemporary
     for volume in plan.volumes {
       let baseName = volume.hostPath?.split(separator: "/").last.map(String.init) ?? "data"
       contents.members[volume.dataID] = .init(name: volume.name, baseName: baseName, sizeBytes: sizes[volume.dataID])
+      contents.members[volume.dataID]?.identity = identities[volume.dataID]
     }
     return contents
   }

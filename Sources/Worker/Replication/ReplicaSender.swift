@@ -82,7 +82,9 @@ struct ReplicaSender: Sendable {
         result.withLockedValue { $0 = Outcome() }
         try await clock.sleep(for: TreeScan.copySettleTime)
         var trees: [String: OriginalData] = [:]
-        for (id, path) in copy.paths { trees[id] = OriginalData(ownPath: path, name: originals[id]?.name ?? id) }
+        for (id, path) in copy.paths {
+          trees[id] = OriginalData(ownPath: path, name: originals[id]?.name ?? id, identity: originals[id]?.identity)
+        }
         var outcome = try await body(trees)
         outcome.frozenFor = copy.frozenFor
         result.withLockedValue { $0 = outcome }
@@ -127,7 +129,8 @@ struct ReplicaSender: Sendable {
       if let base = store.syncBase(of: id) { try await link.tell(.syncBase(id: id, base: base)) }
     }
     let sizes = method == .live ? nil : scans.mapValues(\.allocatedBytes)
-    try await link.tell(.commit(sizes: sizes, isFenced: isFenced, token: next))
+    let identities = trees.compactMapValues(\.identity)
+    try await link.tell(.commit(sizes: sizes, identities: identities, isFenced: isFenced, token: next))
     if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
     return Outcome(isFenced: isFenced, changedBytes: changed.isEmpty ? nil : total)
   }

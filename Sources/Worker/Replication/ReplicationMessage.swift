@@ -17,7 +17,7 @@ enum ReplicationMessage: Codable, Sendable {
   case accepted(rsync: Rsync, ticket: String)
   case syncBase(id: String, base: FileTree)
   /// The sizes are by data id, and leave out volumes that have had no data. Nil when the files show no single moment.
-  case commit(sizes: [String: Int64]?, isFenced: Bool, token: UInt64)
+  case commit(sizes: [String: Int64]?, identities: [String: String], isFenced: Bool, token: UInt64)
   case done
   /// From the receiver, in place of any answer.
   case failed(code: String, message: String)

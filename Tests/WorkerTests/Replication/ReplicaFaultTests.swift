@@ -92,6 +92,17 @@ import Testing
     try await pair.expectPromotion()
   }
 
+  @Test(arguments: ["v", "renewed"]) func aDirectoryMadeAnewMovesItsLastCopyToTheTrash(dataID: String) async throws {
+    try await pair.shell("rm -r source; mkdir source")
+    pair.plan.volumes[0].dataID = dataID
+    try await pair.assign(to: pair.a, pair.b)
+    try await pair.copy()
+    try await pair.copy()
+    #expect(await pair.b.directories.trash.list(withSizes: false).map(\.name) == ["rows-standby"])
+    try await pair.shell("cmp earlier/f b/*.trash/data/f")
+    #expect(await pair.replica?.dataIDs == [dataID])
+  }
+
   @Test func aMemberThatIsNotPromotedGoesToTheTrash() async throws {
     try await pair.shell("mkdir second; echo kept >second/f")
     var second = ClusterVolume(id: "w", path: "\(pair.base)/second", on: "a")

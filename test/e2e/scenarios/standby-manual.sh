@@ -32,6 +32,14 @@ check "the service runs again" eventually 60 holds h2 copied
 write lost
 api cluster backup "$FLEET/before" >/dev/null 2>&1
 
+echo "  -- a directory is lost"
+api service stop shop_db >/dev/null
+mv "$(disk h2)"/srv/shop/data{,.away}
+check "a deploy points to the standby" says 'to use its standby' deploy h2:shop shop --dry-run
+check "and so does a release" refuses 1 'to use its standby' api volume release ./data --yes
+mv "$(disk h2)"/srv/shop/data{.away,}
+check "the service starts when it is back" api service start shop_db
+
 echo "  -- the node is lost"
 fleet_power_off h2
 check "status says why it waits" eventually 60 has_condition not-failed-over 'is manual'
