@@ -53,10 +53,11 @@ struct VolumeFailover: AsyncParsableCommand {
     guard plan.hasAge else { return ["Switchover of \(route): its services restart, and nothing is lost."] }
     let time = TimeText.rfc3339(.init(seconds: plan.failover.dataTime.seconds))
     let age = DurationText.format(Duration(wire: plan.age))
-    let lines = [
+    var lines = [
       "Failover of \(route), because \(plan.fromNodeID) is down.",
       "The standby is of \(time), \(age) ago. Writes since then will be lost.",
     ]
+    lines += plan.failover.emptyVolumes.map { "Volume \($0) has not been copied yet, and will start empty." }
     if plan.fenced { return lines }
     return lines + ["If \(plan.fromNodeID) is only cut off, it still serves the clients that reach it; turn it off."]
   }

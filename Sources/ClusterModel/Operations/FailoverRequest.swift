@@ -8,6 +8,8 @@ package struct FailoverRequest: Hashable, Sendable {
   package var dataTime: Timestamp?
   /// The leader has started it, not a command.
   package var isAutomatic = false
+  /// The names of the members that have not been copied yet, and start empty.
+  package var emptyVolumes: [String] = []
 
   package init(group: String, epoch: UInt64, dataTime: Timestamp? = nil) {
     self.group = group

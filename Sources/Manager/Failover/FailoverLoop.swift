@@ -55,6 +55,7 @@ struct FailoverLoop: Sendable {
       }
       if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
       var request = try plan.request(with: reading)
+      if !request.emptyVolumes.isEmpty { return "\(request.emptyVolumes.abridgedList) has no copy yet" }
       request.isAutomatic = true
       guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
       try await context.update { transaction in

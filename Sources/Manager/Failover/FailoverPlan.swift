@@ -55,25 +55,27 @@ package struct FailoverPlan: Sendable {
     var request = FailoverRequest(group: group.id.rawValue, epoch: group.epoch)
     if isSwitchover { return request }
     guard let reading, reading.replica.epoch == group.epoch,
-      reading.replica.dataIDs.isSuperset(of: volumes.map(\.dataID))
+      !reading.replica.dataIDs.isDisjoint(with: volumes.map(\.dataID))
     else {
       throw refusal(
         "node \(target) has no whole copy of the data; bring node \(group.primary) back, "
           + "or use 'warren backup restore'")
     }
     request.dataTime = reading.dataTime
+    request.emptyVolumes = volumes.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
     return request
   }
 
   /// - Returns: the time of the replica.
   /// - Throws: `failedPrecondition` when more would be lost than was accepted.
   func dataTime(of reading: ReplicaReading?, accepted: FailoverRequest) throws(WarrenError) -> Timestamp {
-    if let time = try request(with: reading).dataTime, let oldest = accepted.dataTime,
-      time + Self.timeTolerance >= oldest
+    let current = try request(with: reading)
+    if let time = current.dataTime, let oldest = accepted.dataTime, time + Self.timeTolerance >= oldest,
+      current.emptyVolumes == accepted.emptyVolumes
     {
       return time
     }
-    throw refusal("its standby is older than was confirmed; run 'warren volume failover' again")
+    throw refusal("its standby is not the one that was confirmed; run 'warren volume failover' again")
   }
 
   private func refusal(_ reason: String) -> WarrenError { Self.refusal(volumes, reason) }

@@ -10,7 +10,8 @@ struct FailoverSwitch {
   let now: Timestamp
 
   func apply(in transaction: inout StoreTransaction) throws {
-    let dataTime = try transaction.view.findOperation(id.rawValue).failover?.dataTime
+    let request = try transaction.view.findOperation(id.rawValue).failover
+    let dataTime = request?.dataTime
     let promoted = try current(in: transaction.view, isSwitchover: dataTime == nil)
     try moveUsers(of: promoted.map(\.old), in: &transaction)
     try PathConversion(promoted, from: group.primary).apply(in: &transaction, now: now)
@@ -21,7 +22,7 @@ struct FailoverSwitch {
       record.owner?.isSuperseded = false
       record.usedAt = max(now, record.usedAt ?? now)
       try transaction.makeCurrent(record, data: data.dataID, on: target, now: now)
-      findings += describe(data, dataTime: dataTime)
+      findings += describe(data, after: request)
       if let dataTime {
         findings.append(try supersede(data.old, dataTime: dataTime, in: &transaction))
       } else if let location = data.old.location(toTrash: true, now: now) {
@@ -75,9 +76,10 @@ struct FailoverSwitch {
     }
   }
 
-  private func describe(_ data: PromotedData, dataTime: Timestamp?) -> [Finding] {
+  private func describe(_ data: PromotedData, after request: FailoverRequest?) -> [Finding] {
     let record = data.record
-    let state = dataTime.map { "with its data as of \($0.inWholeSeconds)" } ?? "with all of its data"
+    var state = request?.dataTime.map { "with its data as of \($0.inWholeSeconds)" } ?? "with all of its data"
+    if request?.emptyVolumes.contains(record.name) == true { state = "and starts empty" }
     let moved = record.finding(.moved, "\(record.name) is on node \(target), \(state)")
     guard data.old.isPath else { return [moved] }
     let text =

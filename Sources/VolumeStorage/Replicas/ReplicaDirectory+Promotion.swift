@@ -7,7 +7,8 @@ extension ReplicaDirectory {
   private var promotedFile: String { "\(path)/promoted.json" }
 
   /// Renames the copy into volume directories. Durable when it returns. After a crash, the next call finishes it.
-  package func promote(_ promotion: ReplicaPromotion, now: NodeTime) async throws -> Replica {
+  /// - Parameter allowsEmpty: volumes that the copy lacks get empty directories.
+  package func promote(_ promotion: ReplicaPromotion, allowsEmpty: Bool, now: NodeTime) async throws -> Replica {
     try await finishPromotion()
     let ids = promotion.volumes.mapValues(\.dataID)
     if let done = ReplicaManifest.read(promotedFile), let copy = done.copy, done.promotedIDs == ids,
@@ -16,8 +17,9 @@ extension ReplicaDirectory {
       return copy.replica(at: now)
     }
     let names = promotion.volumes.values.map(\.name).sorted().joined(separator: ", ")
-    guard let copy = manifest.copy, copy.contents.epoch == promotion.epoch, !ids.isEmpty,
-      ids.keys.allSatisfy(copy.contents.members.keys.contains)
+    guard let copy = manifest.copy, copy.contents.epoch == promotion.epoch,
+      ids.keys.contains(where: copy.contents.members.keys.contains),
+      allowsEmpty || ids.keys.allSatisfy(copy.contents.members.keys.contains)
     else {
       throw WarrenError(
         .failedPrecondition, "the node has no whole copy of the present data of \(names); see: warren volume list")
@@ -108,7 +110,8 @@ extension ReplicaDirectory {
   /// Blocks. Each step can be repeated.
   private func install(_ id: String, of copy: ReplicaManifest.Copy, as target: ReplicaManifest.Target) throws {
     if directories.exists(target.dataID) || directories.trash.contains(target.dataID) { return }
-    guard let member = copy.contents.members[id], let tree = copy.trees.first else { throw Errno.invalidArgument }
+    guard let tree = copy.trees.first else { throw Errno.invalidArgument }
+    let member = copy.contents.members[id]
     let isDeleted = target.record.deletedAt != nil
     let final = try isDeleted ? directories.trash.path(target.dataID) : directories.path(target.dataID)
     let staged = "\(path)/\(target.dataID).staged"
@@ -117,11 +120,11 @@ extension ReplicaDirectory {
     try target.record.write(to: "\(staged)/record.json")
     if rename(try baseFile(of: id), "\(staged)/sent.json") != 0, errno != ENOENT { throw Errno(rawValue: errno) }
     var data = "\(staged)/data"
-    if member.sizeBytes == nil || copy.files.contains(id) {
+    if member?.sizeBytes == nil || copy.files.contains(id) {
       try Self.makeDirectory(data)
       try Errno.check(chmod(data, 0o755))
     }
-    if copy.files.contains(id) { data += "/\(member.baseName)" }
+    if let member, copy.files.contains(id) { data += "/\(member.baseName)" }
     if access(data, F_OK) != 0 { try Errno.check(rename("\(try directory(of: id, in: tree))/data", data)) }
     try VolumeDirectories.syncBlocking(["\(staged)/data", staged])
     try Errno.check(rename(staged, final))

@@ -66,6 +66,7 @@ extension FailoverRequest {
     self.init(group: wire.groupID, epoch: wire.epoch)
     if wire.hasDataTime { dataTime = Timestamp(wire: wire.dataTime) }
     isAutomatic = wire.automatic
+    emptyVolumes = wire.emptyVolumes
   }
 
   package var wire: Warren_V1_Failover {
@@ -74,6 +75,7 @@ extension FailoverRequest {
       $0.epoch = epoch
       if let dataTime { $0.dataTime = dataTime.wire }
       $0.automatic = isAutomatic
+      $0.emptyVolumes = emptyVolumes
     }
   }
 }

@@ -6696,6 +6696,9 @@ package nonisolated struct Warren_V1_Failover: Sendable {
 
   package var automatic: Bool = false
 
+  /// they have not been copied yet, and start empty
+  package var emptyVolumes: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -20233,7 +20236,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Failover"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}epoch\0\u{3}data_time\0\u{1}automatic\0\u{3}empty_volumes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -20245,6 +20248,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._dataTime) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.emptyVolumes) }()
       default: break
       }
     }
@@ -20267,6 +20271,9 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if self.automatic != false {
       try visitor.visitSingularBoolField(value: self.automatic, fieldNumber: 4)
     }
+    if !self.emptyVolumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.emptyVolumes, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -20275,6 +20282,7 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.epoch != rhs.epoch {return false}
     if lhs._dataTime != rhs._dataTime {return false}
     if lhs.automatic != rhs.automatic {return false}
+    if lhs.emptyVolumes != rhs.emptyVolumes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

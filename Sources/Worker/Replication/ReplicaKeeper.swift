@@ -34,8 +34,10 @@ actor ReplicaKeeper {
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
+    // Only a failover without the primary may lose data, and the leader has had that confirmed.
+    let allowsEmpty = plans[promotion.group]?.isPromoting == true
     let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store, now] in
-      try await store.directory(of: promotion.group).promote(promotion, now: now())
+      try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: now())
     }
     logger.notice("replica.promoted", metadata: ["group": "\(promotion.group)", "age": "\(replica.age)"])
     return replica

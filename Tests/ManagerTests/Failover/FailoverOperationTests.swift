@@ -102,6 +102,28 @@ import WarrenProto
     }
   }
 
+  @Test(arguments: [true, false]) func aNewMemberStartsEmptyOnlyIfThatIsConfirmed(isConfirmed: Bool) async throws {
+    try await VolumeFixture.run { fixture in
+      try await fixture.addStandby()
+      try await fixture.store.update { transaction in
+        var cache = ClusterVolume(id: "c", name: "cache")
+        cache.nodeID = "n1"
+        cache.hasData = true
+        var group = try #require(fixture.group)
+        group.members[cache.id] = cache.dataID
+        try transaction.put(cache)
+        try transaction.put(group)
+      }
+      try await fixture.setDown("n1")
+      var failover = try await fixture.previewFailover().failover
+      #expect(failover.emptyVolumes == ["cache"])
+      if !isConfirmed { failover.emptyVolumes = [] }
+      let id = try await fixture.client.startFailover(ofVolume: "data", confirmed: failover, .defaults).operation.id
+      _ = try await fixture.finish(id, holding: "revoke") {}
+      #expect(try fixture.place() == (isConfirmed ? "n2: rows" : "n1: newer rows"))
+    }
+  }
+
   @Test func whatWasNotConfirmedIsRefused() async throws {
     try await VolumeFixture.run { fixture in
       #expect(await fixture.refusal().contains("--standby"))

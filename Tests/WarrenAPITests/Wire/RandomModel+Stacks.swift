@@ -96,6 +96,7 @@ extension RandomModel {
     value.failover = optional { FailoverRequest(group: $0.text(), epoch: $0.uint64()) }
     value.failover?.dataTime = pick([nil, .epoch, Timestamp(seconds: 7)])
     value.failover?.isAutomatic = bool()
+    value.failover?.emptyVolumes = texts()
     value.stagedPaths = list { $0.dataLocation() }
     value.switchedPaths = list { $0.dataLocation() }
     value.copies = list { $0.dataLocation() }

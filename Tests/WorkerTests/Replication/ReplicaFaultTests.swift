@@ -103,6 +103,18 @@ import Testing
     #expect(await pair.replica?.dataIDs == [dataID])
   }
 
+  @Test func onlyAFailoverStartsAMemberWithoutACopyEmpty() async throws {
+    let volumes = ["v": VolumeCopy(dataID: "new", name: "rows"), "w": VolumeCopy(dataID: "empty", name: "cache")]
+    let promotion = ReplicaPromotion(group: "g", epoch: 1, volumes: volumes)
+    await pair.expectFailure(.failedPrecondition, "no whole copy") {
+      _ = try await pair.b.replication.promoteReplica(promotion)
+    }
+    pair.plan.group.promotion = .init(operation: "o")
+    try await pair.assign(to: pair.b)
+    _ = try await pair.b.replication.promoteReplica(promotion)
+    #expect(try await pair.shell("cmp earlier/f b/new/data/f; ls -A b/empty/data") == "")
+  }
+
   @Test func aMemberThatIsNotPromotedGoesToTheTrash() async throws {
     try await pair.shell("mkdir second; echo kept >second/f")
     var second = ClusterVolume(id: "w", path: "\(pair.base)/second", on: "a")
