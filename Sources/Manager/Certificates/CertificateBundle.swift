@@ -109,9 +109,12 @@ struct CertificateBundle {
   }
 
   /// The lax form of RFC 7468, 3: `PEMDocument` refuses other line lengths, and trailing spaces.
-  private static func documents(in file: [UInt8], what: String) throws(WarrenError) -> [PEMDocument] {
+  static func documents(in file: [UInt8], what: String) throws(WarrenError) -> [PEMDocument] {
     if file.count > mostFileBytes {
-      throw .invalid(what, "the file is larger than 64 KiB", "give only the server's chain and key")
+      throw .invalid(what, "the file is larger than 64 KiB", "leave out the certificates that are not needed")
+    }
+    if file.contains("BEGIN".utf8.flatMap { [$0, 0] }) {
+      throw .invalid(what, "the file is UTF-16", "save it as UTF-8")
     }
     var documents: [PEMDocument] = []
     let text = String(decoding: file, as: UTF8.self)

@@ -22,7 +22,7 @@ package struct IngressChange: Sendable {
     var settings = view.ingressSettings ?? IngressSettings(email: "")
     if request.hasEmail { settings.email = request.email }
     if request.hasAcmeServer { settings.acmeServer = request.acmeServer }
-    if request.hasAcmeCa { settings.acmeCA = request.acmeCa }
+    if request.hasAcmeCa { settings.acmeCA = try IngressSettings.normalizedCA(request.acmeCa) }
     if request.hasImage { settings.image = request.image }
     if request.hasAddress { settings.address = address }
     if request.clearConstraints_p || !request.constraints.isEmpty { settings.constraints = [] }

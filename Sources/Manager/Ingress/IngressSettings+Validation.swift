@@ -1,10 +1,9 @@
 import ClusterModel
 import FoundationEssentials
+import SwiftASN1
 import X509
 
 extension IngressSettings {
-  private static let mostCABytes = 64 << 10
-
   func validate() throws(WarrenError) {
     if email.isEmpty {
       throw .invalid("the email address is missing", "the ACME account needs one", "give it with --email ADDRESS")
@@ -20,14 +19,16 @@ extension IngressSettings {
         "the ACME server is not valid", "it must be an https URL without a login",
         "give its directory, such as \(Self.defaultACMEServer)")
     }
-    if acmeCA.isEmpty { return }
-    let blocks = acmeCA.prefix(Self.mostCABytes).matches(of: /-----BEGIN [A-Z ]+-----[^-]*(?:-----END [A-Z ]+-----)?/)
-    guard acmeCA.utf8.count <= Self.mostCABytes, !blocks.isEmpty,
-      blocks.allSatisfy({ (try? Certificate(pemEncoded: String($0.output))) != nil })
-    else {
-      throw .invalid(
-        "the ACME server's CA is not valid", "it must be at most 64 KiB of PEM certificates, without a key",
-        "give --acme-ca the server's root certificate")
+  }
+
+  /// Encodes the certificates anew, because lego rejects forms that editors write, such as a byte order mark.
+  static func normalizedCA(_ text: String) throws(WarrenError) -> String {
+    if text.isEmpty { return "" }
+    let what = "the ACME server's CA is not valid"
+    let documents = try CertificateBundle.documents(in: Array(text.utf8), what: what)
+    guard !documents.isEmpty, documents.allSatisfy({ (try? Certificate(pemDocument: $0)) != nil }) else {
+      throw .invalid(what, "it must be PEM certificates, without a key", "give --acme-ca the server's root certificate")
     }
+    return documents.map { $0.pemString + "\n" }.joined()
   }
 }

@@ -76,4 +76,11 @@ import WarrenProto
     try fixture.delete(IngressProxy.stack)
     #expect(fixture.view.cluster?.ingress == nil && fixture.view.services.isEmpty && fixture.view.networks.isEmpty)
   }
+
+  @Test func theServersCAIsStoredAsPlainPEM() throws {
+    var fixture = try StackFixture()
+    let lines = try TestCertificate(["ca.test"], from: .epoch).pem.split(separator: "\n")
+    try fixture.enableIngress { $0.acmeCa = "\u{FEFF}" + lines.joined(separator: " \r\n") }
+    #expect(fixture.view.cluster?.ingress?.acmeCA == lines.joined(separator: "\n") + "\n")
+  }
 }
