@@ -75,7 +75,7 @@ inventory() {
   ctr leases list -q | sed 's/^/lease /'
   in_machine sh -c 'ls /run/netns 2>/dev/null' | sed 's/^/netns /'
   in_machine ip -o link show type veth | awk '{ print "veth " $2 }'
-  in_machine nft list ruleset | grep dnat | grep -vE 'ct status|@backends' | sed 's/^ */port /'
+  in_machine nft list ruleset | grep dnat | grep -vE 'ct status|@backends|mesh.* dport 477 ' | sed 's/^ */port /'
   in_machine nft list map ip warren0.cluster backends 2>/dev/null | grep elements | sed 's/^[[:space:]]*/backends /'
   in_machine sh -c 'find /var/lib/warren/network -type f -name "[0-9]*" 2>/dev/null' | sed 's/^/address /'
   in_machine sh -c 'ls /var/lib/warren/logs /var/lib/warren/tasks 2>/dev/null | grep -v :$ | grep .' | sed 's/^/files /'

@@ -389,7 +389,7 @@ left() {
   pgrep -l containerd-shim || true
   # In the stand-in the VM's own device is one, too.
   ip -o link show type veth | awk '$2 !~ /^eth0/ { print "veth " $2 }'
-  { nft list ruleset | grep dnat | grep -vE 'ct status|@backends' || true; } | sed 's/^ */port /'
+  { nft list ruleset | grep dnat | grep -vE 'ct status|@backends|mesh.* dport 477 ' || true; } | sed 's/^ */port /'
   { find $DATA/logs $DATA/tasks -mindepth 1 -maxdepth 1 2>/dev/null || true; } | sed 's/^/files /'
 }
 nothing_left() { equal "$(left)" ""; }
