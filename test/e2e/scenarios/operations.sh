@@ -57,8 +57,8 @@ cat >"$MACHINE/shop.yaml" <<'END'
 services:
   db:
     image: web:demo
-    # It ignores SIGTERM, so stopping it takes the whole grace period.
-    command: [sh, -c, "trap '' TERM; sleep 6000"]
+    # It ignores SIGTERM, so stopping it takes the whole grace period, unless the test lets it exit.
+    command: [sh, -c, "trap '' TERM; until [ -e /data/exit ]; do sleep 0.2; done"]
     stop_grace_period: ${GRACE:-0s}
     volumes: ["data:/data"]
     networks: [default, proxy]
@@ -112,9 +112,11 @@ check "and the service runs again" eventually 30 has_its_data h5
 signal_client KILL
 
 echo "  -- a deletion"
-check "the service now takes long to stop" deploy 6s
+check "the service now takes long to stop" deploy 5m
+data=/var/lib/warren/volumes/$(volume shop_data .dataId)/data
 check "the client and the leader are killed" kill_client_and_leader stack delete shop --volumes
 check "a deploy is refused meanwhile" eventually 10 refuses 1 'is being deleted' deploy
+on h5 touch "$data/exit"
 check "the deletion finishes" eventually 60 newest_is state OPERATION_STATE_SUCCEEDED
 check "nothing is left" equal "$(names service list)$(names secret list)$(names volume list)" ""
 check "the data is in the trash" equal "$(names volume list --deleted)" shop_data
