@@ -166,7 +166,9 @@ killed stopping
 killed half
 killed last --update-parallelism 1
 killed between --update-parallelism 1 --update-delay 3s
-third_fails=(-- sh -c 'case $(hostname) in web-3) echo no third >&2 && exit 3 ;; esac; sleep 0.5; exec httpd -f -p 80 -h /www')
+# Slot 4 is updated beside slot 3. It starts slowly, so that it is not through before the failure is reported.
+third_fails=(-- sh -c 'case $(hostname) in web-3) echo no third >&2 && exit 3 ;; web-4) sleep 10 ;; esac
+  sleep 0.5; exec httpd -f -p 80 -h /www')
 before=$(revision h1)
 check "paused: until then" fails "paused; web.3 failed: exited with 3" w h1 service update web --env-add V=third --update-parallelism 2 \
   --update-delay 0s --timeout 120s "${third_fails[@]}"

@@ -45,7 +45,8 @@ for host in h1 h3; do
 done
 on h2 nft 'add table ip cut; add chain ip cut in { type filter hook input priority 0; };
   add rule ip cut in udp dport 51820 drop'
-check "full disks and a blocked mesh port" eventually 120 shows h1 "disk-low disk-low mesh-broken"
+check "full disks, and both paths to a blocked mesh port" \
+  eventually 120 shows h1 "disk-low disk-low mesh-broken mesh-broken"
 for host in h1 h3; do on $host umount /var/lib/warren/volumes; done
 on h2 nft delete table ip cut
 check "end when they are repaired" eventually 120 shows h1 ""
