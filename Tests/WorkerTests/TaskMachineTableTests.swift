@@ -95,7 +95,10 @@ struct TaskMachineTableTests {
       .interrupted: "save remove",
     ],
     .starting: [.unwanted: "save", .forgotten: "save", .started: "running watch probe", .failed: "save remove", .interrupted: "save remove"],
-    .running: [.unwanted: "save stopping stop", .forgotten: "save stopping stop", .exited: "save remove", .probed: "save stopping stop"],
+    .running: [
+      .unwanted: "save stopping stop", .forgotten: "save stopping stop", .exited: "running save remove",
+      .probed: "save stopping stop",
+    ],
     .stopping: [.forgotten: "save", .stopped: "save remove"],
     .removing: [.unwanted: "save save", .forgotten: "save save", .removed: "save waiting wait"],
     .ended: [.forgotten: "forget"],

@@ -149,7 +149,7 @@ import Testing
     var machine = running()
     let later = start + .seconds(5)
     let exit = ExitStatus(code: 3, reason: "exited with 3", at: later)
-    #expect(machine.handle(.exited(exit), now: later) == [.save, .remove])
+    #expect(machine.handle(.exited(exit), now: later).dropFirst() == [.save, .remove])
     let removed = machine.handle(.removed(), now: later)
     #expect(removed.contains(.wait(.seconds(1))) && states(removed) == [.waiting])
     #expect(machine.record.attempt == 1 && machine.record.status.lastExit == exit && machine.record.startedIn == nil)
@@ -158,10 +158,25 @@ import Testing
     #expect(machine.container.id == "t-1")
   }
 
+  @Test func aCrashIsReportedBeforeTheJournalAndTheRemoval() {
+    var machine = running()
+    var expected = machine.record.status
+    expected.health = TaskHealth(state: .starting, isReady: false, output: "exited with 1")
+    let actions = machine.handle(.exited(ExitStatus(code: 1, reason: "exited with 1", at: start)), now: start)
+    #expect(actions == [.report(expected), .save, .remove])
+    #expect(!machine.record.status.isUp)
+  }
+
+  @Test func aContainerThatCompletesIsNotReportedAsNotReady() {
+    var machine = running { $0.restart.condition = .onFailure }
+    #expect(machine.handle(.exited(ExitStatus(code: 0, reason: "exited", at: start)), now: start) == [.save, .remove])
+  }
+
   /// The journal may wait for the disk, and nobody answers behind the ports any more.
   @Test func portsAreGivenUpBeforeThatIsWritten() {
     var machine = running { $0.ports = [PublishedPort(hostPort: 80, containerPort: 80)] }
-    #expect(machine.handle(.exited(ExitStatus(code: 3, reason: "", at: start)), now: start) == [.publish(false), .save, .remove])
+    let exited = machine.handle(.exited(ExitStatus(code: 3, reason: "", at: start)), now: start)
+    #expect(exited.first == .publish(false) && exited.suffix(2) == [.save, .remove])
 
     var check = HealthCheck(.tcp(port: 80))
     check.retries = 1

@@ -223,7 +223,9 @@ extension ServicePlanner {
       let hasFallback = tasks.values.contains { $0.desiredState == .running && $0.revision != task.revision }
       return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
     }
-    let due = task.ranFrom + max(service.rolloutPolicy.monitor, task.readinessCheck?.patience ?? .zero)
+    // Without a check it is not ready only because it has exited, and its next report decides.
+    guard let check = task.readinessCheck else { return false }
+    let due = task.ranFrom + max(service.rolloutPolicy.monitor, check.patience)
     if due > now { wakeAt = min(wakeAt ?? due, due) }
     return due <= now
   }

@@ -42,6 +42,17 @@ extension TaskMachine {
     return health.isReady ? [.save, .publish(true), report] : [.publish(false), .save, report]
   }
 
+  /// The exit is reported when the container is removed, which takes seconds on a busy node. A deploy or a rollout must
+  /// not count that time as time in which it ran.
+  mutating func reportNotReady(_ running: TaskStatus, after exit: ExitStatus) -> [Action] {
+    if case .end(.complete, _)? = record.next { return [] }
+    guard running.isUp else { return [] }
+    var status = running
+    status.health = TaskHealth(state: running.health?.state ?? .starting, isReady: false, output: exit.reason)
+    record.status.health = status.health
+    return [.report(status)]
+  }
+
   /// Takes a running task out of its published ports, or back into them, when that is what its manager wants now.
   mutating func lead(_ isStandby: Bool) -> [Action] {
     record.task.isStandby = isStandby

@@ -169,7 +169,9 @@ package struct TaskMachine: Sendable {
     case (.exited(let exit), .running(let since)):
       // Before the journal, which waits for the disk: whoever connects meanwhile would be refused, though others serve.
       let ports = record.task.spec.ports.isEmpty && record.task.address == nil ? [] : [Action.publish(false)]
-      return ports + ended(exit, ranFor: now - since, now: now)
+      let status = record.status
+      let removal = ended(exit, ranFor: now - since, now: now)
+      return ports + reportNotReady(status, after: exit) + removal
     case (.stopped(let exit), .stopping):
       if isWanted { return wasUnwell(exit, now: now) }
       record.status.lastExit = exit ?? record.status.lastExit
