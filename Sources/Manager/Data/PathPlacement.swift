@@ -63,7 +63,12 @@ struct PathPlacement {
       let filled = survey.nodes(where: path, is: .hasContent)
       let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
       volume.nodeID = preferringLocal(found.filter { service.spec.allows($0, in: transaction.view) }).first
-      guard volume.nodeID != nil else { continue }
+      guard volume.nodeID != nil else {
+        let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
+        let isNew = !earlier.contains { $0.source == mount.source }
+        if isNew { try requireAnswers(about: path, of: volume, for: service.spec, in: transaction.view) }
+        continue
+      }
       try transaction.put(volume)
       let others = filled.filter { $0 != volume.nodeID }.prefix(5).map { "node \($0) has files in \(path) too" }
       if others.isEmpty { continue }
@@ -72,6 +77,19 @@ struct PathPlacement {
       findings.append(volume.finding(.dataLeftBehind, "\(text); \(advice)"))
     }
     return findings
+  }
+
+  /// The scheduler would tie the volume to a node without its directory, although a silent node may have it.
+  private func requireAnswers(
+    about path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
+  ) throws(WarrenError) {
+    guard survey.nodes(where: path, is: .missing).contains(where: { spec.allows($0, in: view) }),
+      let silent = survey.silent.filter({ spec.allows($0, in: view) }).min()
+    else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(spec.name) could run nowhere: no node that answered has \(path) for volume \(volume.name), and node "
+        + "\(silent) could not be asked; nothing was changed; start that node, or create the directory on another")
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
