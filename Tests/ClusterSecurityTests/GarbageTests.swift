@@ -6,6 +6,13 @@ import Testing
 
 /// What strangers may send: nothing of it may end the process, and nothing of it may be let in.
 @Suite struct GarbageTests {
+  /// The octet that counts the unused bits of the signature (X.690, 8.6.2.2) is not signed, and the library ignores it
+  /// for ECDSA. Whether another value parses depends on the signature's last bits, which are random.
+  private func isDamaged(_ copy: [UInt8], of der: [UInt8]) -> Bool {
+    let bitString = der.indices.dropLast(64).last { der[$0] == 0x03 && Int(der[$0 + 1]) == der.count - $0 - 2 }!
+    return copy.count != der.count || der.indices.contains { $0 != bitString + 2 && copy[$0] != der[$0] }
+  }
+
   @Test(arguments: [1, 2, 3, 4] as [UInt64]) func certificatesWithAnyBitWrongAreRefused(seed: UInt64) async throws {
     let fixture = try Fixture()
     var generator = SeededGenerator(seed: seed)
@@ -23,7 +30,7 @@ import Testing
         damaged.replaceSubrange(
           start..<min(start + length, damaged.count), with: (0..<length).map { _ in UInt8.random(in: 0...255, using: &generator) })
       }
-      if damaged == leaf { continue }
+      guard isDamaged(damaged, of: leaf) else { continue }
       await #expect(throws: CertificateRefusal.self) {
         try await fixture.verifier.verify([damaged] + chain.dropFirst(), as: .client, now: Fixture.now)
       }
@@ -51,7 +58,9 @@ import Testing
     }
     for _ in 0..<200 {
       let (badRequest, badBox) = (damage(request), damage(box))
-      if badRequest != request { #expect(throws: WarrenError.self) { try CertificateRequest(der: badRequest) } }
+      if isDamaged(badRequest, of: request) {
+        #expect(throws: WarrenError.self) { try CertificateRequest(der: badRequest) }
+      }
       if badBox != box { #expect(throws: WarrenError.self) { try keys.open(badBox, for: .nodeKey) } }
       // Blanks and the like may change without harm.
       if let read = try? await AdminContext.imported(damage(context), now: Fixture.now) { #expect(read.name == "ops") }
