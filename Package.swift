@@ -268,7 +268,7 @@ let package = Package(
       path: "Benchmarks",
       exclude: [
         "catch-up.sh", "cluster.sh", "creations.py", "network.sh", "raft.sh", "requests.py", "rollout.sh", "service.sh", "steady.sh", "volumes.sh",
-        "compose.py",
+        "backups.sh", "compose.py", "dashboard.sh", "standby.sh",
       ],
       swiftSettings: settings),
     testProgram(
