@@ -38,6 +38,8 @@ struct ImageNames: Sendable {
     try await client.call("note the use of image \(name)") { metadata, options in
       let request = Containerd_Services_Images_V1_UpdateImageRequest.with {
         $0.image.name = name
+        // containerd 1.7 panics on an image without a target. The mask keeps this one from being stored.
+        $0.image.target = .init()
         $0.image.labels = [Self.usedLabel: "true"]
         $0.updateMask.paths = ["labels.\(Self.usedLabel)"]
       }
