@@ -40,6 +40,7 @@ import Testing
       let reference = try ImageReference("\(registry.address)/full:v1")
       try await TemporaryContainerd.with { box in
         let content = box.directory + "/root/io.containerd.content.v1.content"
+        try FileManager.default.createDirectory(atPath: content, withIntermediateDirectories: true)
         try #require(mount("tmpfs", content, "tmpfs", 0, "size=8m") == 0, "run the tests as root")
         try FileManager.default.createDirectory(atPath: content + "/ingest", withIntermediateDirectories: false)
 

@@ -177,6 +177,7 @@ import Testing
       try registry.storage.put(image, repository: "full", tag: "v1")
       try await TemporaryContainerd.with { box in
         let content = box.directory + "/root/io.containerd.content.v1.content"
+        try FileManager.default.createDirectory(atPath: content, withIntermediateDirectories: true)
         try #require(mount("tmpfs", content, "tmpfs", 0, "size=3m") == 0, "run the tests as root")
         try FileManager.default.createDirectory(atPath: content + "/ingest", withIntermediateDirectories: false)
         let error = await #expect(throws: WarrenError.self) { try await box.images.ensure("\(registry.address)/full:v1") }
