@@ -90,11 +90,12 @@ enum Oracle {
 
   /// - Parameters:
   ///   - nodes: whose containers were looked at.
-  ///   - found: what containerd has, `NODE KIND CONTAINER`: each container once as `container`, `task` and `snapshot`.
+  ///   - found: what containerd has, `NODE KIND NAME`: a `container`, a `task` and a `snapshot` for each container.
   static func inventory(_ history: History, nodes: [String], found: [String]) -> [Violation] {
     let wanted = history.placements.filter { nodes.contains($0.node) }.flatMap {
       let (node, container) = ($0.node, $0.container)
-      return ["container", "task", "snapshot"].map { "\(node) \($0) \(container)" }
+      let task = container.prefix { $0 != "-" }
+      return ["container \(container)", "task \(container)", "snapshot \(task)-files"].map { "\(node) \($0)" }
     }
     let missing = wanted.filter { !found.contains($0) }.map { "missing: \($0)" }
     let more = found.filter { !wanted.contains($0) }.map { "unexpected: \($0)" }

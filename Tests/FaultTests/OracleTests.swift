@@ -185,9 +185,10 @@ import Testing
     var history = History()
     history.placements = [.init(node: "h4", container: "a")]
     func evidence(_ found: String...) -> [String] { Oracle.inventory(history, nodes: ["h4", "h5"], found: found).map(\.evidence) }
-    #expect(evidence("h4 container a", "h4 task a", "h4 snapshot a") == [])
-    #expect(evidence("h4 container a", "h4 task a") == ["missing: h4 snapshot a"])
-    #expect(evidence("h4 container a", "h4 task a", "h4 snapshot a", "h5 container b") == ["unexpected: h5 container b"])
+    #expect(evidence("h4 container a", "h4 task a", "h4 snapshot a-files") == [])
+    #expect(evidence("h4 container a", "h4 task a") == ["missing: h4 snapshot a-files"])
+    let extra = evidence("h4 container a", "h4 task a", "h4 snapshot a-files", "h5 container b")
+    #expect(extra == ["unexpected: h5 container b"])
     #expect(Oracle.inventory(history, nodes: ["h5"], found: []).map(\.evidence) == ["on a node that was not looked at: h4 a"])
   }
 
