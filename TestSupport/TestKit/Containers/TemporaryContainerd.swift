@@ -15,6 +15,10 @@ package struct TemporaryContainerd: Sendable {
     package var logDriver: String
   }
 
+  private struct Crash: Error {
+    let trace: String
+  }
+
   package let place: Place
   package let client: ContainerdClient
   package let containers: Containers
@@ -62,7 +66,11 @@ package struct TemporaryContainerd: Sendable {
     } catch { result = .failure(error) }
     supervisor.cancel()
     _ = await supervisor.result
+    // The supervisor restarts a containerd that a request has crashed, so the test itself may not notice.
+    let log = (try? String(contentsOfFile: directory + "/containerd.log", encoding: .utf8)) ?? ""
+    let panic = log.split(separator: "\n").drop { !$0.hasPrefix("panic: ") }.prefix(12)
     place.removeFiles()
+    guard panic.isEmpty else { throw Crash(trace: panic.joined(separator: "\n")) }
     return try result.get()
   }
 
