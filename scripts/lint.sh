@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# lint.sh [swift|shell|python|template|workflows]...: runs these linters, or all, and fails if any finds something.
+# lint.sh [LINTER...]: runs these linters, or all, and fails if any finds something.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=.build/lint-venv/bin
@@ -46,7 +46,7 @@ lint_python() {
 }
 
 scripts/dependencies.sh lint
-[ $# -gt 0 ] || set -- swift shell python template workflows
+[ $# -gt 0 ] || set -- swift shell python template workflows mutations
 for linter in "$@"; do
   echo "lint: $linter"
   case $linter in
@@ -55,8 +55,9 @@ for linter in "$@"; do
     python) lint_python ;;
     template) test/lima/check-template || status=1 ;;
     workflows) test/lima/check-workflows || status=1 ;;
+    mutations) scripts/sim.sh check-mutations || status=1 ;;
     *)
-      echo "error: there is no linter '$linter'; choose from: swift shell python template workflows" >&2
+      echo "error: there is no linter '$linter'; choose from: swift shell python template workflows mutations" >&2
       exit 2
       ;;
   esac

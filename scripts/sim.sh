@@ -7,6 +7,7 @@
 #   scripts/sim.sh rollout-mutants [SEEDS [PATTERN]]     the same for the bugs in Tests/RolloutSimulatorTests/Mutations
 #   scripts/sim.sh leases [options of lease-sim]         runs seeds
 #   scripts/sim.sh lease-mutants [SEEDS [PATTERN]]       the same for the bugs in Tests/LeaseSimulatorTests/Mutations
+#   scripts/sim.sh check-mutations                       checks that every bug still applies to the sources
 #
 # They have no package dependencies, so this takes a minute where a release build of everything takes ten. Checks for exclusive access
 # cost more than half of the time; the tests of the debug build have them.
@@ -84,10 +85,10 @@ run() {
   "$(build "$dir")" "$@"
 }
 
-# All bugs are built into one copy of the sources, each behind its number, and one is switched on at a time.
-mutants() {
-  local seeds=${1:-500} dir=$work-mutants number=0 patch name missed=0
-  local -a names=('')
+# mutate DIR: puts all bugs into one copy of the sources, each behind its number, and lists them in "names".
+mutate() {
+  local dir=$1 number=0 patch
+  names=('')
   rm -rf "$dir"/{Sources,TestSupport}
   mkdir -p "$dir"/{Sources,TestSupport}
   for target in "${targets[@]}"; do cp -R "$(directory "$target")" "$dir/$(directory "$target")"; done
@@ -105,6 +106,12 @@ EOF
     names+=("$(basename "$patch" .mutation)")
     apply "$patch" "$dir" "$number"
   done
+}
+
+# One bug is switched on at a time.
+mutants() {
+  local seeds=${1:-500} dir=$work-mutants number name missed=0
+  mutate "$dir"
   package "$dir"
   local built
   built=$(build "$dir")
@@ -175,5 +182,11 @@ case ${1:-} in
     simulate "${1%-mutants}"
     mutants "${@:2}"
     ;;
-  *) sed -n '2,10s/^# \{0,1\}//p' "$0" >&2 && exit 2 ;;
+  check-mutations)
+    for simulator in raft rollout lease; do
+      simulate $simulator
+      mutate "$root/.build/mutations"
+    done
+    ;;
+  *) sed -n '2,11s/^# \{0,1\}//p' "$0" >&2 && exit 2 ;;
 esac
