@@ -158,11 +158,10 @@ apply() {
 }
 
 replace() {
-  local patch=$1 file=$2 old=$3 new=${4//MUTANT/isMutant($5)} text rest
+  local patch=$1 file=$2 old=$3 new=${4//MUTANT/isMutant($5)} text
   text=$(cat "$file" && echo .)
   text=${text%.}
-  rest=${text#*"$old"}
-  if [ "$rest" = "$text" ] || [ "${rest#*"$old"}" != "$rest" ]; then
+  if [[ $text != *"$old"* || $text == *"$old"*"$old"* ]]; then
     echo "error: $patch does not apply to ${file#*-mutants/}: the lines it replaces have to be there exactly once" >&2
     return 1
   fi
