@@ -18,14 +18,17 @@ struct ContainerCgroups: Sendable {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
-  /// Kills the processes of a group of the container, and of the session of the same number: shells and timeout(1) make groups of their own.
+  /// Kills the processes of a group of the container, and of its session: shells and timeout(1) make groups of their own.
   ///
   /// - Parameter group: the pid of the process that leads it, or led it. When none of them is left, the number may be a stranger's.
   func endGroup(_ group: Int32, of id: String) {
     guard group > 1 else { return }
     let members = hierarchies().flatMap { Self.processes("\($0)/\(namespace)/\(id)") }
+    // crun starts the session in a helper process, so it has another number than the command.
+    let reported = members.contains(group) ? getsid(group) : -1
+    let session = reported > 1 ? reported : group
     if members.contains(where: { getpgid($0) == group }) { kill(-group, SIGKILL) }
-    for pid in members where getsid(pid) == group { kill(pid, SIGKILL) }
+    for pid in members where getsid(pid) == session { kill(pid, SIGKILL) }
   }
 
   func contains(_ pid: Int32, in id: String) -> Bool {
