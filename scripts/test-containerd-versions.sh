@@ -18,7 +18,11 @@ run() {
   # shellcheck disable=SC2016
   unshare -m --propagation slave bash -c '
     # crun refuses a machine with both versions of cgroups; runc does not mind.
-    if [ "$1" = crun ] && mountpoint -q /sys/fs/cgroup/unified; then umount /sys/fs/cgroup/unified; fi
+    if [ "$1" = crun ] && mountpoint -q /sys/fs/cgroup/unified; then
+      umount /sys/fs/cgroup/unified
+      # It still writes files there.
+      mount -t tmpfs tmpfs /sys/fs/cgroup/unified
+    fi
     exec .build/debug/warrenPackageTests.xctest --testing-library swift-testing --no-parallel --filter "$2"
   ' run "$1" "$tests"
 }

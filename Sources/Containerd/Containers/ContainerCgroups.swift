@@ -38,7 +38,7 @@ struct ContainerCgroups: Sendable {
   /// Where cgroups of version 2 are mounted alone, or each of version 1 with, on a hybrid machine, version 2 beside them.
   private func hierarchies() -> [String] {
     if access("\(root)/cgroup.controllers", F_OK) == 0 { return [root] }
-    return Self.folders(root).map { "\(root)/\($0)" }
+    return Self.folders(root).map { "\(root)/\($0)" }.filter { access("\($0)/cgroup.procs", F_OK) == 0 }
   }
 
   private static func remove(_ path: String, killing: Bool) -> Bool {

@@ -81,7 +81,9 @@ import Testing
         ("/tmp", 126, "/tmp"),
       ] as [(String, Int32, String)] {
         let refused = try await collect(try await box.containers.exec(in: "web", ExecCommand(arguments: [program]), input: nothing))
-        #expect(refused.code == code && refused.stderr.contains(program) && refused.stderr.contains(words), "\(refused)")
+        // The wording is runc's.
+        let expected = TestedPrograms.runtime == nil ? [program, words] : ["exec failed"]
+        #expect(refused.code == code && expected.allSatisfy { refused.stderr.contains($0) }, "\(refused)")
       }
       var elsewhere = ExecCommand(arguments: ["/bin/true"])
       elsewhere.workingDirectory = "/nowhere"
