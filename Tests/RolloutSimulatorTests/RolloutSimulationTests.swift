@@ -4,7 +4,7 @@ import Testing
 /// Whole runs, few of them: ten thousand, and the proof that bugs are found, are `scripts/sim.sh`'s business, in an optimised build.
 @Suite struct RolloutSimulationTests {
   /// The last one found a task that stayed on a draining node.
-  @Test(arguments: Array(1...20) + [3256]) func aRunKeepsEveryPromise(seed: UInt64) throws {
+  @Test(arguments: Array(1...20) + [3256, 4111]) func aRunKeepsEveryPromise(seed: UInt64) throws {
     let simulation = RolloutSimulation(seed: seed)
     try simulation.run()
     #expect(simulation.transactions > 0)

@@ -102,6 +102,7 @@ package enum Scheduler {
         task.expandedHostname = String(TaskTemplate(task, on: load.nodes[position].node).expand(task.spec.container.hostname).prefix(64))
       }
       task.status = TaskStatus(state: .assigned, since: now)
+      binder.notePin(of: task)
       load.place(task, at: position)
     }
     return task

@@ -30,6 +30,8 @@ package struct VolumeBinder {
   private var volumes: [String: ClusterVolume] = [:]
   /// By the lower-case name of their service, which may have been deleted and created again.
   private var anonymous: [String: [ClusterVolume]] = [:]
+  /// Not stored yet. A slot that is added during a blue-green update gets two tasks at once.
+  private var newPins: [ServiceID: [Int: NodeID]] = [:]
   private var paths = PathRecords([])
   private var lockedPaths: [ClusterVolume] = []
   /// In lower case.
@@ -113,7 +115,7 @@ package struct VolumeBinder {
         demand.candidates = (nodes, first.path)
       }
     }
-    let pin = service(task.serviceID)?.pins[task.slot]
+    let pin = service(task.serviceID)?.pins[task.slot] ?? newPins[task.serviceID]?[task.slot]
     // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
     let guarded = earlier.filter { volume in
       volume.standby != nil && volume.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true
@@ -211,6 +213,10 @@ package struct VolumeBinder {
       changed[task.id, default: []].append(volume)
     }
     return nil
+  }
+
+  mutating func notePin(of placed: ClusterTask) {
+    if placed.spec.pinsSlots, !placed.isOneOff { newPins[placed.serviceID, default: [:]][placed.slot] = placed.nodeID }
   }
 
   /// A global service's volume is named after its node, so a machine that joins under another name gets a new one.
