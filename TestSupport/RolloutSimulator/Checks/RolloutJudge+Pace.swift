@@ -47,6 +47,9 @@ extension RolloutJudge {
 
   /// Whether the old one still stops. What its node took along is not waited for, nor what only stood by.
   private func isBetweenTasks(_ key: SlotKey, _ slot: JudgedStep.Slot, _ step: JudgedStep) -> Bool {
+    // A lost node gives the slot's turn to another, also while a drained task of the slot still stops.
+    let last = slot.after.compactMap(\.retiredAt).max()
+    if slot.after.contains(where: { $0.retiredAt == last && $0.status.state == .orphaned }) { return false }
     let isEmpty = !(slot.before + slot.after).contains { $0.desiredState == .running }
     return isEmpty && slot.after.contains { !$0.isStandby && step.isThere($0) } && !step.isGone(key, slot)
   }
