@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # The cluster's authority is replaced while everything runs: docs/operations/access.md.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh

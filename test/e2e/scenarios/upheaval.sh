@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# suite: test-all
 # Daemons killed in the middle of becoming something else: joining, promoted, demoted, leaving. The same command, or a start, goes on from there.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh
