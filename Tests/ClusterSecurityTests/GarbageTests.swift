@@ -9,8 +9,8 @@ import Testing
   /// The octet that counts the unused bits of the signature (X.690, 8.6.2.2) is not signed, and the library ignores it
   /// for ECDSA. Whether another value parses depends on the signature's last bits, which are random.
   private func isDamaged(_ copy: [UInt8], of der: [UInt8]) -> Bool {
-    let bitString = der.indices.dropLast(64).last { der[$0] == 0x03 && Int(der[$0 + 1]) == der.count - $0 - 2 }!
-    return copy.count != der.count || der.indices.contains { $0 != bitString + 2 && copy[$0] != der[$0] }
+    let bitString = der.indices.dropLast(64).last { der[$0] == 0x03 && Int(der[$0 + 1]) == der.count - $0 - 2 }
+    return copy.count != der.count || der.indices.contains { $0 - 2 != bitString && copy[$0] != der[$0] }
   }
 
   @Test(arguments: [1, 2, 3, 4] as [UInt64]) func certificatesWithAnyBitWrongAreRefused(seed: UInt64) async throws {
