@@ -60,7 +60,7 @@ extension RolloutJudge {
 
   /// An image without a variant for one platform has perhaps one for the next.
   private func mayRunElsewhere(_ task: ClusterTask, _ step: JudgedStep) -> Bool {
-    guard task.status.state == .rejected, task.slot > 0 else { return false }
+    guard task.status.state == .rejected, task.slot > 0, !task.hasData else { return false }
     let refusing = step.nextTasks.filter { $0.status.state == .rejected && $0.revision == task.revision }.compactMap(step.node)
     return step.nodes.contains { node in
       node.state == .ready && node.availability == .active && JudgedStep.allows(node, task.spec)
