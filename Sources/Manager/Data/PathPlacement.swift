@@ -66,7 +66,7 @@ struct PathPlacement {
       guard volume.nodeID != nil else {
         let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
         let isNew = !earlier.contains { $0.source == mount.source }
-        if isNew { try requireAnswers(about: path, of: volume, for: service.spec, in: transaction.view) }
+        if isNew { try requireDirectory(path, of: volume, for: service.spec, in: transaction.view) }
         continue
       }
       try transaction.put(volume)
@@ -79,17 +79,24 @@ struct PathPlacement {
     return findings
   }
 
-  /// The scheduler would tie the volume to a node without its directory, although a silent node may have it.
-  private func requireAnswers(
-    about path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
+  /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.
+  private func requireDirectory(
+    _ path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
   ) throws(WarrenError) {
-    guard survey.nodes(where: path, is: .missing).contains(where: { spec.allows($0, in: view) }),
-      let silent = survey.silent.filter({ spec.allows($0, in: view) }).min()
-    else { return }
+    let missing = survey.nodes(where: path, is: .missing)
+    guard let usable = missing.first(where: { spec.allows($0, in: view) }) else { return }
+    let reason: String
+    if let silent = survey.silent.filter({ spec.allows($0, in: view) }).min() {
+      reason = "node \(silent) could not be asked; nothing was changed; start that node"
+    } else if let other = (survey.nodes(where: path, is: .hasContent) + survey.nodes(where: path, is: .empty)).first {
+      reason = "its constraints or relative paths exclude node \(other), which has it; nothing was changed; change them"
+    } else {
+      return
+    }
     throw WarrenError(
       .failedPrecondition,
-      "\(spec.name) could run nowhere: no node that answered has \(path) for volume \(volume.name), and node "
-        + "\(silent) could not be asked; nothing was changed; start that node, or create the directory on another")
+      "\(spec.name) could run nowhere: node \(usable) lacks \(path) for volume \(volume.name), and \(reason), "
+        + "or create the directory")
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
