@@ -24,6 +24,11 @@ import Testing
     #expect(cluster.nodes(of: "shop_db") == ["n1"])
   }
 
+  @Test func aConstraintThatExcludesTheNodeIsRefused() throws {
+    try cluster.reconnect(1)
+    #expect(try cluster.refusal { try cluster.up(DataFile(db, machine: 2)) }.contains("exclude node n1"))
+  }
+
   @Test func aServiceThatIsConstrainedToTheNodeWaitsForIt() throws {
     try cluster.up(DataFile(db, machine: 1))
     try cluster.reconnect(1)
