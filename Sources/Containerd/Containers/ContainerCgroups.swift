@@ -18,7 +18,7 @@ struct ContainerCgroups: Sendable {
     hierarchies().map { Self.remove("\($0)/\(namespace)/\(id)", killing: killing) }.allSatisfy { $0 }
   }
 
-  /// Kills the processes of a group of the container, and of its session: shells and timeout(1) make groups of their own.
+  /// Kills a process group of the container, and its session: shells and timeout(1) make groups of their own.
   ///
   /// - Parameter group: the pid of the process that leads it, or led it. When none of them is left, the number may be a stranger's.
   func endGroup(_ group: Int32, of id: String) {
