@@ -19,8 +19,10 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
   package static let commands = FeatureLevel(rawValue: 8)
   package static let safeguards = FeatureLevel(rawValue: 9)
   package static let availability = FeatureLevel(rawValue: 10)
+  /// Warren 0.4.0.
+  package static let verification = FeatureLevel(rawValue: 11)
   /// The level of this version.
-  package static let current = availability
+  package static let current = verification
 
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
@@ -37,6 +39,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
     case .commands: "jobs, rebalancing and commands for containers"
     case .safeguards: "image records, alerts and backups"
     case .availability: "standbys, the ingress and certificates"
+    case .verification: "the features of Warren 0.4.0"
     default: "the features of level \(rawValue)"
     }
   }
