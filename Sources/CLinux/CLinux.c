@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <grp.h>
 #include <limits.h>
 #include <linux/magic.h>
@@ -241,6 +242,24 @@ bool clinux_has_exact_ctime(int descriptor) {
   uint32_t type = (uint32_t)status.f_type;
   return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC ||
          type == OVERLAYFS_SUPER_MAGIC || type == zfs;
+}
+
+bool clinux_is_direct_writer(const char *pid, const char *descriptor, uint64_t *inode) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%s/fdinfo/%s", pid, descriptor);
+  FILE *info = fopen(path, "re");
+  if (!info) return false;
+  unsigned flags = 0;
+  int fields = fscanf(info, "pos: %*s flags: %o mnt_id: %*s ino: %" SCNu64, &flags, inode);
+  fclose(info);
+  if (!(flags & O_DIRECT) || (flags & O_ACCMODE) == O_RDONLY) return false;
+  if (fields == 2) return true;
+  // Linux before 5.14 does not list the inode.
+  struct stat status;
+  snprintf(path, sizeof path, "/proc/%s/fd/%s", pid, descriptor);
+  if (stat(path, &status) != 0) return false;
+  *inode = status.st_ino;
+  return true;
 }
 
 int clinux_open_entry(int directory, const char *name) {

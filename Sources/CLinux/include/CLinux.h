@@ -37,6 +37,10 @@ int clinux_sync_file_system(const char *folder);
 /// Whether a file is on ext4, XFS, btrfs, F2FS, ZFS or overlayfs, where a write to a clean page moves its ctime at once.
 bool clinux_has_exact_ctime(int descriptor);
 
+/// Whether a descriptor of a process is open for writing with O_DIRECT, whose value differs between architectures.
+/// If so, it sets `inode`.
+bool clinux_is_direct_writer(const char *pid, const char *descriptor, uint64_t *inode);
+
 /// An O_PATH descriptor for an entry of a directory. For a symbolic link it refers to the link. -1 sets errno.
 int clinux_open_entry(int directory, const char *name);
 

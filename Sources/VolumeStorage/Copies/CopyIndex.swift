@@ -5,7 +5,8 @@ import Foundation
 /// It only saves work: a file without a matching entry is compared by content. So a missing, damaged or unknown file
 /// reads as empty. The file is the format number, then five 64-bit numbers for each entry, in the machine's byte order.
 struct CopyIndex: Sendable {
-  private static let format: UInt64 = 1
+  /// Format 1, of Warren 0.3.0, may list files that were read during a write. Ignoring it repairs them.
+  private static let format: UInt64 = 2
   private static let entryWords = 5
 
   var versions: [UInt64: FileStamp.Version] = [:]

@@ -38,11 +38,6 @@ struct FileContents: Sendable {
     return withExtendedLifetime(files) { ioctl(files[1].descriptor, ficlone, files[0].descriptor) == 0 }
   }
 
-  /// A write to a mapped page that is already dirty changes no timestamp. After writeback the next one does.
-  func flushOriginal() throws {
-    if fdatasync(original.descriptor) != 0, errno != EINVAL, errno != EROFS { throw Errno(rawValue: errno) }
-  }
-
   func update() throws {
     let size = try FileStamp(original).version.size
     if try FileStamp(copy).version.size != size { try Errno.check(ftruncate(copy.descriptor, size)) }

@@ -33,6 +33,9 @@ struct FileStamp: Equatable, Sendable {
   var type: UInt32 { mode & S_IFMT }
   var inode: UInt64 { version.identity.inode }
 
+  /// - Parameter now: in nanoseconds since 1970, read before the stamp.
+  func age(at now: Int) -> Duration { .nanoseconds(now &- version.changed) }
+
   init(_ file: Inode) throws {
     var status = stat()
     try Errno.check(fstat(file.descriptor, &status))

@@ -19,7 +19,7 @@ struct MirrorPass {
 
   private let directory: Inode
   private let previous: CopyIndex
-  private let trust: StampTrust
+  private var trust: StampTrust
   private let cancellation: ThreadCancellation
   private let beforeFirstChange: () throws -> Void
   private var firstLinks: [FileStamp.Identity: FirstLink] = [:]
@@ -62,16 +62,11 @@ struct MirrorPass {
     let inode = try FileStamp(copy).inode
     let isCurrent = changes == before && previous.versions[inode] == stamp.version
     if !isCurrent { try noteChange() }
-    let isCovered = !isCurrent && trust.covers(original.descriptor)
+    let isTrusted = try isCurrent || trust.settle(original, stamp, at: now)
     if stamp.type == S_IFDIR { try mirrorEntries(of: original, in: copy) }
-    if stamp.type == S_IFREG {
-      let contents = try FileContents(of: original, to: copy, cancellation: cancellation)
-      // Between the stamp and the read. In any other order, later writes through mmap go unnoticed.
-      if isCovered { try contents.flushOriginal() }
-      try contents.update()
-    }
+    if stamp.type == S_IFREG { try FileContents(of: original, to: copy, cancellation: cancellation).update() }
     if changes != before { try FileAttributes.copy(of: original, stamp, to: copy) }
-    record(stamp, at: inode, isTrusted: isCurrent || (isCovered && trust.isSettled(stamp, at: now)))
+    record(stamp, at: inode, isTrusted: isTrusted)
   }
 
   private mutating func mirrorEntries(of original: Inode, in copy: Inode) throws {

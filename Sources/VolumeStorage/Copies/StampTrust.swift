@@ -1,19 +1,39 @@
 import CLinux
+import FileCopy
+import Glibc
+import SystemPackage
 
-/// Decides whether the next change of a file is certain to change its stamp.
+/// Decides whether the next change of a file is certain to change its stamp. See docs/design/copies.md.
 struct StampTrust: Sendable {
   /// For a pass under the freeze, which has no time to flush files.
   static let never = StampTrust(settleTime: nil)
+  /// Four times the kernel's default timeout for a SCSI or NVMe command.
+  private static let longestAsynchronousWrite = Duration.seconds(120)
 
-  /// How old a file's last change must be. Two changes within one tick of the file system's clock share a ctime.
-  let settleTime: Duration?
+  private let settleTime: Duration?
+  private var directWriters = DirectWriters()
 
-  /// Not on tmpfs, where writes through mmap move no timestamp, nor where a client caches attributes.
-  func covers(_ descriptor: Int32) -> Bool { settleTime != nil && clinux_has_exact_ctime(descriptor) }
+  /// - Parameter settleTime: how old a file's last change must be. Two changes within one tick of the file system's
+  ///   clock share a ctime.
+  init(settleTime: Duration?) { self.settleTime = settleTime }
 
-  /// - Parameter now: in nanoseconds since 1970, read before the stamp.
-  func isSettled(_ stamp: FileStamp, at now: Int) -> Bool {
-    guard let settleTime else { return false }
-    return .nanoseconds(now &- stamp.version.changed) >= settleTime
+  /// Blocks until the writes that the stamp already shows have ended: the kernel sets the ctime when a write begins.
+  /// Call it after taking the stamp, and before reading the file.
+  /// - Returns: whether the contents stay the same from now on, for as long as the stamp does.
+  mutating func settle(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
+    defer { withExtendedLifetime(entry) {} }
+    guard let settleTime, stamp.age(at: now) >= settleTime else { return false }
+    // Not on tmpfs, where writes through mmap move no timestamp, nor where a client caches attributes.
+    guard clinux_has_exact_ctime(entry.descriptor) else { return false }
+    guard stamp.type == S_IFREG else { return true }
+    if stamp.age(at: now) < Self.longestAsynchronousWrite, try directWriters.haveOpen(stamp) { return false }
+    let file = try Inode(open(entry.path, O_RDONLY | O_CLOEXEC))
+    defer { withExtendedLifetime(file) {} }
+    // A write(2) holds the inode's lock until it returns. vfs_removexattr() in Linux's fs/xattr.c takes that lock
+    // before it looks at the name. No file can have this name, so the call waits, fails and changes nothing.
+    fremovexattr(file.descriptor, "warren.barrier")
+    // A write to a mapped page that is already dirty changes no timestamp. After writeback the next one does.
+    if fdatasync(file.descriptor) != 0, errno != EINVAL, errno != EROFS { throw Errno(rawValue: errno) }
+    return true
   }
 }

@@ -5,7 +5,8 @@ import Foundation
 /// It only saves work: without it every file is compared by content. So a missing, damaged or unknown file reads as
 /// empty. The file is 64-bit numbers in the machine's byte order: the format, two tokens, then the fingerprints.
 package struct SentIndex: Equatable, Sendable {
-  private static let format: UInt64 = 1
+  /// Format 1, of Warren 0.3.0, may list files that arrived damaged. Ignoring it repairs them.
+  private static let format: UInt64 = 2
 
   /// The index holds for a receiver that has one of these. They differ while a transfer is not acknowledged.
   let tokens: [UInt64]

@@ -26,6 +26,7 @@ package struct TreeScan: Sendable {
   private let isLive: Bool
   private let sent: Set<UInt64>
   private var linkGroups: [FileStamp.Identity: Int] = [:]
+  private var liveTrust = StampTrust(settleTime: settleTime)
 
   /// - Parameter isLive: the tree is the data itself, and not a copy that only Warren writes.
   package static func run(
@@ -69,19 +70,13 @@ package struct TreeScan: Sendable {
     files.append(
       ListedFile(
         path: path, linkGroup: linkGroups[identity], isChanged: isChanged, size: size,
-        hasHoles: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds))
+        isSparse: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds))
   }
 
-  /// For live data the rules are those of `MirrorPass`.
-  private func isTrusted(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
+  private mutating func isTrusted(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {
+    if isLive { return try liveTrust.settle(entry, stamp, at: now) }
     let mayCountSeconds = stamp.version.changed % 1_000_000_000 == 0
-    let trust = StampTrust(settleTime: isLive || mayCountSeconds ? Self.settleTime : Self.copySettleTime)
-    guard trust.isSettled(stamp, at: now) else { return false }
-    guard isLive else { return true }
-    guard trust.covers(entry.descriptor) else { return false }
-    guard stamp.type == S_IFREG else { return true }
-    let file = try Inode(open(entry.path, O_RDONLY | O_CLOEXEC))
-    return withExtendedLifetime((entry, file)) { fdatasync(file.descriptor) == 0 }
+    return stamp.age(at: now) >= (mayCountSeconds ? Self.settleTime : Self.copySettleTime)
   }
 
   private func fingerprint(of path: Data, _ version: FileStamp.Version) -> UInt64 {

@@ -56,6 +56,28 @@ import Testing
     #expect(try await pair.shell("ls outside").isEmpty)
   }
 
+  @Test(arguments: [ReplicaSender.Method.copy(maxFreeze: .seconds(60)), .stopped])
+  func zerosReplaceOldBytesAndNewHolesStayHoles(_ method: ReplicaSender.Method) async throws {
+    let pair = try await ReplicationPair()
+    try await pair.shell(
+      """
+      mkdir outside; cd source; printf '\\003\\350' >row; head -c 300K /dev/urandom | tee wiped >grown
+      ln -s \(pair.base)/outside link; ln -s \(pair.base)/outside/file replaced
+      """)
+    try await pair.copy(method)
+    try await pair.shell(
+      """
+      cd source; printf '\\004\\000' >row; head -c 300K /dev/zero >wiped; truncate -s 40M grown
+      mkdir -p a/b; truncate -s 40M a/b/new; ln a/b/new hard
+      for block in 3 1001 20000; do dd if=/dev/urandom of=a/b/new bs=1001 count=9 seek=$block conv=notrunc; done
+      rm link replaced; mkdir link; truncate -s 1M link/file replaced
+      """)
+    try await pair.copy(method)
+    try await pair.expectPromotion()
+    try await pair.shell("cd b/new/data; test $(stat -c %b grown) -lt 1000; test $(stat -c %b a/b/new) -lt 1000")
+    #expect(try await pair.shell("ls outside").isEmpty)
+  }
+
   @Test func onlyChangedFilesAreComparedAndNoChangeKeepsTheReplicaFresh() async throws {
     let pair = try await ReplicationPair()
     try await pair.shell("head -c 1M /dev/urandom >source/large; sleep 2")

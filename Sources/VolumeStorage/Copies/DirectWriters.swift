@@ -1,0 +1,32 @@
+import CLinux
+import Foundation
+
+/// The files that a process of this node has open for writing with `O_DIRECT`, from proc_pid_fdinfo(5).
+///
+/// Only these can have an asynchronous write under way that holds no lock, as InnoDB's do. No system call waits for
+/// such a write of another process.
+struct DirectWriters: Sendable {
+  /// The ctime comes from a clock that lags by up to one tick.
+  private static let clockTick = Duration.milliseconds(30)
+
+  /// Without their devices, because stat(2) on another program's file may hang. A false match only costs a comparison.
+  private var inodes: Set<UInt64> = []
+  private var listedAt = 0
+
+  /// Blocks. A listing is reused for the files whose last write began before it.
+  mutating func haveOpen(_ stamp: FileStamp) throws -> Bool {
+    if stamp.age(at: listedAt) < Self.clockTick { try list() }
+    return inodes.contains(stamp.inode)
+  }
+
+  private mutating func list() throws {
+    listedAt = Int(clinux_realtime())
+    inodes = []
+    for pid in try FileManager.default.contentsOfDirectory(atPath: "/proc") where Int(pid) != nil {
+      for descriptor in VolumeDirectories.names(in: "/proc/\(pid)/fdinfo") {
+        var inode: UInt64 = 0
+        if clinux_is_direct_writer(pid, descriptor, &inode) { inodes.insert(inode) }
+      }
+    }
+  }
+}
