@@ -12,7 +12,7 @@ extension Restic {
     package var sizeBytes: Int64
   }
 
-  /// The files that could be read were saved, in a snapshot that restores pass over.
+  /// The snapshot may lack data, so restores pass over it.
   package struct Incomplete: Error {
     package var message: String
   }
@@ -55,12 +55,9 @@ extension Restic {
     guard let short = summary?.snapshotId, let id = try await snapshots([short]).first?.id else {
       throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
     }
-    let unread = exit.messages.unreadFiles
-    // Live files may be deleted while they are read.
-    if exit.status == 0 || snapshot.kind == .live && unread.isEmpty && exit.messages.hasVanishedFiles {
+    guard var message = Self.defect(after: exit, isLive: snapshot.kind == .live) else {
       return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0)
     }
-    var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
     do { try await run(["tag", "--add", BackupSnapshot.incompleteTag, id], timeout: Self.shortTimeout) } catch {
       message += "; snapshot \(id.prefix(8)) could not be marked as incomplete, so remove it with 'restic forget'"
     }
@@ -78,6 +75,18 @@ extension Restic {
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
     let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=.warren-restore-*"]
     return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
+  }
+
+  /// Why a new snapshot may lack data; nil when it is complete.
+  private static func defect(after exit: Exit, isLive: Bool) -> String? {
+    if exit.messages.hasLostLock {
+      return "the backup's lock was removed, so a prune may have deleted its data; run 'warren backup check', "
+        + "and compare the clocks of the machines that use the repository"
+    }
+    let unread = exit.messages.unreadFiles
+    // Live files may be deleted while they are read.
+    if exit.status == 0 || isLive && unread.isEmpty && exit.messages.hasVanishedFiles { return nil }
+    return "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
   }
 
   /// - Returns: the latest status.

@@ -72,10 +72,14 @@ extension Restic {
     return Data(code).base64EncodedString()
   }
 
-  private func decode<Value: Decodable>(_ json: [UInt8]) throws -> Value {
-    do { return try JSONDecoder().decode(Value.self, from: Data(json)) } catch {
-      throw WarrenError(
-        .failedPrecondition, "cannot read restic's answer about \(repository); use restic 0.14 or later")
+  /// Skips lines before the JSON, such as the progress that 0.19.0 prints.
+  func decode<Value: Decodable>(_ output: [UInt8]) throws -> Value {
+    let decoder = JSONDecoder()
+    var rest = Data(output)
+    while !rest.isEmpty {
+      if let value = try? decoder.decode(Value.self, from: rest) { return value }
+      rest = rest.drop { $0 != UInt8(ascii: "\n") }.dropFirst()
     }
+    throw WarrenError(.failedPrecondition, "cannot read restic's answer about \(repository); use restic 0.14 or later")
   }
 }

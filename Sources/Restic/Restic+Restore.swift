@@ -1,5 +1,4 @@
 package import ClusterModel
-import Foundation
 
 /// These take no lock. A restore must work from a repository that is full or read-only, or that a lost machine has left
 /// locked. If a prune removes data meanwhile, the command fails.
@@ -25,8 +24,13 @@ extension Restic {
   /// The bytes of its files.
   package func size(of snapshot: BackupSnapshot) async throws -> Int64 {
     let json = try await output(of: ["stats", "--no-lock", "--json", "--", snapshot.id], timeout: .seconds(3600))
-    let stats = try? JSONDecoder().decode([String: Int64].self, from: Data(json))
-    if let size = stats?["total_size"] { return size }
-    throw WarrenError(.dataLoss, "cannot read the size of snapshot \(snapshot.id.prefix(8)); run 'warren backup check'")
+    let stats: Statistics = try decode(json)
+    return stats.totalSize
+  }
+
+  private struct Statistics: Decodable {
+    enum CodingKeys: String, CodingKey { case totalSize = "total_size" }
+
+    var totalSize: Int64
   }
 }

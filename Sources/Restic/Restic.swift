@@ -77,14 +77,14 @@ package struct Restic: Sendable {
         try await clock.sleep(for: pause)
         waited += pause
       }
-      // This removes only the locks of dead processes on this host, and those not refreshed for 30 minutes.
-      _ = try await attempt(["unlock"], in: "/", timeout: Self.shortTimeout) { _ in }
+      _ = try await attempt(["unlock"], in: "/", timeout: Self.shortTimeout, wrapper: LockOwner.unlocking) { _ in }
       hasUnlocked = true
     }
   }
 
   private func attempt(
-    _ arguments: [String], in directory: String, timeout: Duration, output: @escaping ArchiveWriter
+    _ arguments: [String], in directory: String, timeout: Duration,
+    wrapper: ([String]) -> [String] = LockOwner.running, output: @escaping ArchiveWriter
   ) async throws -> Exit {
     try access.validate()
     guard let program = Self.program else {
@@ -93,7 +93,7 @@ package struct Restic: Sendable {
     let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
     // A restic that outlived the daemon would read a copy while the next daemon changes it.
-    let command = ["--pdeathsig", "INT", program] + (try options(writing: files.write)) + arguments
+    let command = ["--pdeathsig", "INT"] + wrapper([program] + (try options(writing: files.write)) + arguments)
     let messages = Collected(ResticMessages(directory: directory))
     do {
       let status = try await withDeadline(timeout, clock: clock) {

@@ -8,6 +8,8 @@ struct ResticMessages {
   /// The first of the files that a backup could not read, besides those that were deleted meanwhile.
   private(set) var unreadFiles: [String] = []
   private(set) var hasVanishedFiles = false
+  /// Another program removed restic's lock. restic says so when it next replaces or removes it, and still exits with 0.
+  private(set) var hasLostLock = false
   private let directory: String
   private let start = Date()
 
@@ -23,6 +25,9 @@ struct ResticMessages {
     for text in (object?["message"] as? String ?? line).split(whereSeparator: \.isNewline) {
       // Go's stack traces.
       if text.hasPrefix("\t") || !text.contains(" ") { continue }
+      if text.contains("Remove(<lock/"), text.contains("no such file") || text.contains("not exist") {
+        hasLostLock = true
+      }
       if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
       lines.append(String(text).clipped(toBytes: 400))
     }

@@ -43,6 +43,25 @@ import Testing
     #expect(messages.hasVanishedFiles && messages.unreadFiles == ["/c", "bin/env"])
   }
 
+  @Test(arguments: ["", "[0:00] 100.00%  1 / 1 snapshots, 1 files, 3 B\n", "[0:01]\n\n[0:02]\n"])
+  func progressBeforeTheJSONIsSkipped(progress: String) throws {
+    let restic = Restic(BackupAccess(repository: "/b", password: "p"), .volumes)
+    #expect(try restic.decode(Array("\(progress){\n  \"total_size\": 3\n}\n".utf8)) == ["total_size": 3])
+    #expect(throws: WarrenError.self) { try restic.decode(Array("\(progress)[1,".utf8)) as [Int] }
+  }
+
+  @Test(arguments: [
+    ("Remove(<lock/fd87>) returned error, retrying after 5ms: chmod /b/locks/fd87: no such file or directory", true),
+    ("Remove(<lock/bca8>) failed: Remove /b/locks/bca8: file does not exist", true),
+    ("Remove(<lock/bca8>) returned error, retrying after 5ms: connection lost", false),
+    ("Load(<lock/bca8>, 0, 0) failed: open /b/locks/bca8: no such file or directory", false),
+  ])
+  func aRemovedLockIsNoticed(line: String, isLost: Bool) {
+    var messages = ResticMessages()
+    messages.add(line)
+    #expect(messages.hasLostLock == isLost)
+  }
+
   /// With the real restic.
   @Test func nodesWriteVolumesAndCannotOpenTheState() async throws {
     let owner = BackupAccess(repository: "\(NSTemporaryDirectory())/warren-restic-\(UUID())", password: "owner's")
