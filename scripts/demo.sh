@@ -3,6 +3,8 @@
 # here. `up` may be run again at any time; `down` removes everything `up` made.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/debug-build.sh
+source scripts/debug-build.sh
 
 state=${WARREN_DEMO_STATE:-/var/lib/warren-demo}
 run=${WARREN_DEMO_RUN:-/run/warren-demo}
@@ -10,7 +12,8 @@ port=${WARREN_DEMO_PORT:-8088}
 bridge=warrendemo0
 subnet=10.87.0.0/16
 namespace="warren-demo"
-warren=$PWD/bin/warren
+# A copy, because each new container runs this file, also while a later build replaces the original.
+warren=$PWD/.build/demo/warren
 export WARREN_SOCKET=$run/warren.sock
 
 say() { if [ -t 1 ]; then printf '\n\033[1m%s\033[0m\n' "$*"; else printf '\n%s\n' "$*"; fi; }
@@ -24,6 +27,14 @@ daemon_pid() {
   local pid
   pid=$(cat "$run/pid" 2>/dev/null) || return 1
   tr '\0' ' ' <"/proc/$pid/cmdline" 2>/dev/null | grep -q -- "--data-dir $state" && echo "$pid"
+}
+
+build() {
+  scripts/dependencies.sh build run images
+  if [ -x "$warren" ] && [ -z "$(find Sources Package.swift -newer "$warren" -print -quit)" ]; then return; fi
+  say "Building a debug binary (the first time takes about 15 minutes on two cores)"
+  "${swift_build[@]}" --product warren
+  install -D "$products/warren" "$warren"
 }
 
 start_daemon() {
@@ -57,11 +68,7 @@ deploy() { REDIS_PASSWORD=$(cat "$state/redis-password") PORT=$port show "$warre
 
 up() {
   [ "$(id -u)" = 0 ] || fail "containers need root; run this as root"
-  scripts/dependencies.sh build run images
-  if [ ! -x bin/warren ] || [ -n "$(find Sources Package.swift -newer bin/warren -print -quit)" ]; then
-    say "Building a release binary (the first time takes some minutes)"
-    make --no-print-directory build
-  fi
+  build
   start_daemon
 
   say "Making a web image and a Redis image from Debian's packages, and loading them"
@@ -87,7 +94,7 @@ up() {
 
   say "It stays running. Try:"
   cat <<TXT
-  export WARREN_SOCKET=$WARREN_SOCKET PATH=$PWD/bin:\$PATH
+  export WARREN_SOCKET=$WARREN_SOCKET PATH=${warren%/*}:\$PATH
   curl http://127.0.0.1:$port/cgi-bin/count
   warren dashboard               # prints a URL to open in a browser
   warren stats
@@ -103,7 +110,7 @@ TXT
 down() {
   [ "$(id -u)" = 0 ] || fail "run this as root"
   if daemon_pid >/dev/null || [ -d "$state" ]; then
-    [ -x "$warren" ] || fail "bin/warren is not there; run 'make build' first"
+    [ -x "$warren" ] || build
     start_daemon >/dev/null
     while read -r name; do
       "$warren" service delete "$name"

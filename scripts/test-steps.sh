@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs, times and summarises the steps of test.sh and test-all.sh. Sourced in the root of the repository.
+# Runs, times and summarises the steps of test.sh, test-all.sh and soak.sh. Sourced in the root of the repository.
 #
 #   begin NAME                     starts a run; the output of each step is kept in .build/logs/NAME/
 #   step NAME COMMAND...           runs a step; after a failure the run goes on, and fails at the end
@@ -15,10 +15,8 @@ export WARREN_STRICT=1 LIMACTL=$PWD/test/lima/standin/limactl
 export SWIFT_BACKTRACE="${SWIFT_BACKTRACE:-enable=no}"
 unset PARTS
 
-read -ra build_flags <<<"${BUILD_FLAGS:-}"
-# shellcheck disable=SC2034 # used by the scripts that source this file
-swift_build=(scripts/swift.sh build "${build_flags[@]}")
-products=$PWD/.build/debug
+# shellcheck source=scripts/debug-build.sh
+source scripts/debug-build.sh
 # A copy of the debug binary, which a build in the background cannot replace while a test runs it.
 staged=$PWD/.build/staged
 
@@ -40,7 +38,7 @@ begin() {
   trap 'exit 130' INT
   # SwiftPM needs the index store to generate the test entry point. Swift Testing finds its tests at run time, so
   # a fixed entry point can replace it. The file is temporary because it makes "swift test" ignore its arguments.
-  if [[ ${BUILD_FLAGS:-} == *--disable-index-store* && ! -e Tests/XCTMain.swift ]]; then
+  if [[ ${build_flags[*]} == *--disable-index-store* && ! -e Tests/XCTMain.swift ]]; then
     entry_point=Tests/XCTMain.swift
     cat >"$entry_point" <<'SWIFT'
 import Testing
@@ -175,12 +173,32 @@ stage_binary() {
   install -D -t "$staged" "$products/warren" "${libraries[@]}"
 }
 
+declare -A built=()
+# build_once NAME COMMAND...: a required step that runs only the first time a part asks for it.
+build_once() {
+  [ -n "${built[$1]:-}" ] || required "$@"
+  built[$1]=yes
+}
+build_debug() {
+  "${swift_build[@]}" --product warren
+  stage_binary
+}
+need_debug() { build_once build build_debug; }
+need_tests() { build_once build-tests scripts/build-tests.sh "${build_flags[@]}"; }
+need_faults() {
+  need_debug
+  build_once build-faults "${swift_build[@]}" --product warren-faults
+}
+
+# A seed that changes with each commit.
+commit_seed() { echo $((16#$(git rev-parse HEAD | cut -c1-7))); }
+
 restore_bin() {
   [ ! -d .build/bin.saved ] || { rm -rf bin && mv .build/bin.saved bin; }
 }
 
 # lima_with_debug_binary ARGUMENT...: a step that runs the Lima suite, whose VMs run bin/warren. It restores bin/
-# afterwards, so that "make install" and "make demo" do not take the debug binary for a release.
+# afterwards, so that "make install" does not take the debug binary for a release.
 lima_with_debug_binary() {
   restore_bin
   mkdir -p bin

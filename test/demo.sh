@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What the README's first command promises: it works from nothing, may be repeated, takes up what a killed daemon left, and goes without a
-# trace; and what it built installs. Needs root.
+# trace; and the release build installs. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scratch=$(mktemp -d)
