@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-all build fmt lint check proto bench sim rollouts leases faults coverage install package reference clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -31,6 +31,9 @@ test: ## the gate that CI runs: lint, strict build, unit, simulator, integration
 
 test-all: ## the gate and the slow tests; PARTS="upgrade mutants" runs only those (docs/testing/gate.md)
 	@scripts/test-all.sh $(PARTS)
+
+soak: ## the long random and repeated runs; PARTS="data chaos" runs only those
+	@scripts/soak.sh $(PARTS)
 
 build: deps ## the binary, at bin/warren: a release build that needs no Swift on the machine it runs on
 	$(SWIFT) build $(RELEASE_FLAGS) --product warren

@@ -1,4 +1,5 @@
-# Nightly: the parts of "make test-all" beyond the gate, and all Lima scenarios on real VMs with 90 minutes of chaos.
+# Nightly: the parts of "make test-all" beyond the gate, "make soak", and all Lima scenarios on real VMs with 90 minutes
+# of chaos.
 name: nightly
 on:
   schedule:
@@ -12,7 +13,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [generated mutants standin, e2e chaos faults, compose, containerd, upgrade, release lima package, clone, vm]
+        include:
+        - {target: test-all, parts: generated mutants faults containerd standin}
+        - {target: test-all, parts: e2e compose upgrade}
+        - {target: test-all, parts: release lima package clone vm}
+        - {target: soak, parts: data chaos faults}
+        - {target: soak, parts: e2e}
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3-bookworm
@@ -28,7 +34,7 @@ jobs:
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none
-    - run: make test-all PARTS='${{ matrix.parts }}'
+    - run: make ${{ matrix.target }} PARTS='${{ matrix.parts }}'
     - if: ${{ failure() }}
       uses: actions/upload-artifact@v4
       with:

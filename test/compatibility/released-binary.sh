@@ -16,7 +16,14 @@ fi
 cd "$(dirname "$0")/../.."
 commit=$(cat "test/compatibility/releases/$version/commit")
 cache=$PWD/.build-release-${commit:0:7}
+# All releases are built here, one at a time, so that their dependencies are compiled once.
+package=$PWD/.build-releases
 
+if [ ! -x "$cache/warren" ]; then
+  mkdir -p "$package"
+  exec 9<"$package"
+  flock 9
+fi
 if [ ! -x "$cache/warren" ]; then
   if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
     echo "error: this clone lacks commit $commit; run 'git fetch --unshallow', or set WARREN_RELEASED_BINARY" >&2
@@ -24,11 +31,11 @@ if [ ! -x "$cache/warren" ]; then
   fi
   echo "Building release $1 in $cache" >&2
   # An interrupted build resumes: `git archive` gives the files the same times again.
-  mkdir -p "$cache/source"
-  git archive "$commit" | tar -x -C "$cache/source"
-  build=(scripts/swift.sh build --package-path "$cache/source" -debug-info-format none --disable-index-store)
-  "${build[@]}" --product warren >&2
-  mv "$("${build[@]}" --show-bin-path)/warren" "$cache/warren"
-  rm -rf "$cache/source"
+  find "$package" -mindepth 1 -maxdepth 1 ! -name .build -exec rm -rf {} +
+  git archive "$commit" | tar -x -C "$package"
+  env -u WARREN_STRICT scripts/swift.sh build --package-path "$package" -debug-info-format none \
+    --disable-index-store --product warren >&2
+  mkdir -p "$cache"
+  mv "$package/.build/debug/warren" "$cache/warren"
 fi
 echo "$cache/warren"

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # The scenario queue of run.sh, which sets E2E, WARREN and SEED. Each scenario runs in its own process.
 
-# scenarios_of test|test-all: prints the names of the scenarios in that suite.
+# scenarios_of test|test-all|soak: prints the names of the scenarios in that suite.
 scenarios_of() {
   local file suite
   for file in "$E2E"/scenarios/*.sh; do
-    if grep -qx '# suite: test-all' "$file"; then suite=test-all; else suite="test"; fi
-    [ "$suite" != "$1" ] || basename "$file" .sh
+    suite=$(sed -n 's/^# suite: //p' "$file")
+    [ "${suite:-test}" != "$1" ] || basename "$file" .sh
   done
 }
 

@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
-# run.sh [--test-all] BINARY [SEED [SCENARIO...]]
+# run.sh [--test-all|--soak] BINARY [SEED [SCENARIO...]]
 #
 # Runs end-to-end scenarios against BINARY on real containerd, as root. Each scenario gets its own machine made of
 # namespaces (machine.sh). SEED repeats the random choices of an earlier run; an empty SEED picks a new one.
 #
-# Without a SCENARIO it runs every file in scenarios/, except those that contain the line
+# Without a SCENARIO it runs every file in scenarios/, except those that contain one of the lines
 #
 #   # suite: test-all
+#   # suite: soak
 #
-# With --test-all it runs only those. E2E_RUNNERS scenarios (3 by default) run at a time. They are taken from one
-# queue, longest first according to durations.txt.
+# With --test-all or --soak it runs only those. E2E_RUNNERS scenarios (3 by default) run at a time. They are taken from
+# one queue, longest first according to durations.txt.
 set -euo pipefail
 E2E=$(cd "$(dirname "$0")" && pwd)
 # A scenario that takes longer than this many seconds hangs, and fails. One may set its own with the line
@@ -22,8 +23,8 @@ usage_error() {
 }
 
 suite="test"
-if [ "${1:-}" = --test-all ]; then suite=test-all && shift; fi
-[ $# -gt 0 ] || usage_error "usage: run.sh [--test-all] BINARY [SEED [SCENARIO...]]"
+case ${1:-} in --test-all | --soak) suite=${1#--} && shift ;; esac
+[ $# -gt 0 ] || usage_error "usage: run.sh [--test-all|--soak] BINARY [SEED [SCENARIO...]]"
 [[ -f $1 && -x $1 ]] || usage_error "$1 is not an executable file"
 WARREN=$(readlink -f "$1")
 SEED=${2:-$((RANDOM * 32768 + RANDOM))}

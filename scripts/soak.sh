@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# soak.sh [PART...]: the long random and repeated runs, "make soak". See docs/testing/gate.md.
+# With PART names it runs only those. Each part builds what it needs.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/test-steps.sh
+source scripts/test-steps.sh
+
+all="data chaos faults e2e"
+read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
+check_names part "$all" "${parts[@]}"
+seed=$(commit_seed)
+
+begin soak
+purposes=(build run test lima)
+if [[ " ${parts[*]} " == *" e2e "* ]]; then purposes+=(conda); fi
+required dependencies scripts/dependencies.sh "${purposes[@]}"
+for part in "${parts[@]}"; do
+  case $part in
+    data)
+      need_tests
+      step data-model env WARREN_DATA_SEEDS=1-2000 "$products/warrenPackageTests.xctest" \
+        --testing-library swift-testing --filter DataModelTests
+      ;;
+    chaos)
+      need_debug
+      for schedule in 1 "$seed"; do
+        step "chaos-$schedule" lima_with_debug_binary --only chaos --seed "$schedule" --duration 300
+      done
+      ;;
+    faults)
+      need_faults
+      step faults test/faults/run.sh "$products" 60 1 2 3 "$seed" $((seed + 1)) $((seed + 2))
+      ;;
+    e2e)
+      need_debug
+      step e2e test/e2e/run.sh --soak "$staged/warren"
+      ;;
+  esac
+done
+conclude
