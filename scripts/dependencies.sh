@@ -53,6 +53,7 @@ for purpose in "$@"; do
       need_file '/usr/lib/*/libwrap.so.0' libwrap0
       need musl-gcc musl-tools
       need mkfs.xfs xfsprogs
+      need buildah buildah
       # The upgrade test runs 0.1.0, which needs them.
       [ -x /opt/cni/bin/bridge ] || [ -x /usr/lib/cni/bridge ] || missing+=(containernetworking-plugins)
       need python3 python3

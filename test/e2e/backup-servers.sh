@@ -51,6 +51,14 @@ use_current_restic() {
   restic=$(program restic) && on "$1" mount --bind "$restic" /usr/bin/restic
 }
 
+# use_current_ssh HOST: the same for the OpenSSH client. It finds its libraries by its own path, so a script calls it.
+use_current_ssh() {
+  local ssh
+  ssh=$(program ssh) || return 1
+  printf '#!/bin/sh\nexec "%s" "$@"\n' "$ssh" | install /dev/stdin "$FLEET/ssh-$1"
+  on "$1" mount --bind "$FLEET/ssh-$1" /usr/bin/ssh && not equal "$(on "$1" ssh -V 2>&1)" "$(ssh -V 2>&1)"
+}
+
 # These also need probes.sh.
 # backup_is NAME STATE [PATTERN]: `backup list` shows that state, for a reason that matches.
 backup_is() {

@@ -27,10 +27,11 @@ traefik_image() (
   echo "$image"
 )
 
+# load_traefik HOST...: straight into containerd, since a debug build is slow to pass on 100 MB.
 load_traefik() {
-  local node image
+  local host image
   image=$(traefik_image) || return 1
-  for node in "$@"; do api image load "$image" --node "$node" --timeout 5m || return 1; done
+  for host in "$@"; do c "$host" images import "$image" || return 1; done
 }
 
 # acme_up HOST TARGET [SECONDS]: Pebble logs to $log/pebble.log, and issues certificates of that lifetime.

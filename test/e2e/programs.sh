@@ -1,14 +1,18 @@
 # shellcheck shell=bash
-# Other projects' programs for test-all. They are unpacked under .build/programs once, and never installed.
+# Other projects' programs for the tests. They are unpacked under .build/programs once, and never installed.
 
-# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|restic|sshd: prints its path.
+# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|restic|ssh|sshd: prints its path.
 program() (
   set -e
   root=$(realpath -m "$E2E/../../.build/programs")
   mkdir -p "$root" && cd "$root"
+  # Scenarios that run at the same time ask for the same programs.
+  exec 9>"$1.lock"
+  flock 9
   case $1 in
-    traefik* | actionlint | docker-compose | rclone | restic)
+    traefik* | actionlint | docker-compose | rclone | restic | ssh)
       path=$root/$1/bin/${1%[23]} package=${1/traefik/traefik=}
+      [ "$1" != ssh ] || package=openssh
       [ -x "$path" ] || command -v micromamba >/dev/null || { echo "error: $1 comes from conda-forge; install micromamba" >&2 && exit 1; }
       [ -x "$path" ] || micromamba create -q -y -p "$root/$1" -c conda-forge "$package" >&2
       ;;
@@ -21,3 +25,5 @@ program() (
   esac
   echo "$path"
 )
+
+can_get_traefik() { [ -x "$E2E/../../.build/programs/traefik3/bin/traefik" ] || command -v micromamba >/dev/null; }

@@ -49,6 +49,8 @@ is_one_moment() {
 }
 check "restic alone reads both, and they are of one moment" is_one_moment
 
+check "backup snapshots lists it" equal "$(api backup snapshots shop_rows -o json | jq length)" 1
+check "backup check reads it" api backup check --read-data
 check "the data changes" run shop_app 'echo later >/a/marker; echo later >/b/marker'
 check "backup restore" api backup restore --stack shop --yes
 check "brings back the volume" has shop_app /a saved

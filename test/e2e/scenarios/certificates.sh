@@ -46,7 +46,7 @@ on h3 find /var/lib/warren -mindepth 1 -delete
 API=h3
 check "it is restored on an empty host" api cluster restore "$log/backup" --node-id new
 check "which starts" starts h3 start
-check "and gets Traefik" eventually 60 load_traefik new
+check "and gets Traefik" eventually 60 load_traefik h3
 check "the same certificate is served" eventually 180 presents h3 app.example.com "$first"
 check "nothing was ordered" equal "$(issued)" 5
 check "a renewal works" api certificate renew h3.example.com

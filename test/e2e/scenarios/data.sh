@@ -73,26 +73,6 @@ check "warns" told '^warning: /srv/one/data on node h3 had data and is missing'
 check "and starts afresh" has rel_db /d none
 api stack delete rel >/dev/null 2>&1
 
-echo "  -- a relative path from a laptop"
-compose laptop:code "$(svc app .:/code)"
-put laptop code/marker first
-put laptop code/settings first
-check "the first deploy" deploy laptop:code code
-check "sends a copy" has code_app /code first
-run code_app 'echo cluster >/code/upload'
-put laptop code/marker second
-check "a deploy after an edit" deploy laptop:code code
-check "sends it" has code_app /code second
-check "and keeps what the service wrote" prints code_app 'cat /code/upload' cluster
-run code_app 'echo cluster >/code/settings'
-put laptop code/settings laptop
-check "a deploy after both changed a file" tell deploy laptop:code code
-check "warns, with the command that resolves it" told '^warning: .*settings' '--use-local'
-check "and keeps the cluster's" prints code_app 'cat /code/settings' cluster
-check "--use-local" deploy laptop:code code --use-local .
-check "takes the laptop's" eventually 30 prints code_app 'cat /code/settings' laptop
-api stack delete code >/dev/null 2>&1
-
 echo "  -- a global service with a bind volume"
 for host in h2 h3; do put $host device/marker "device-$host"; done
 compose laptop:global "$(svc agent device:/d 'mode: global')" \

@@ -75,6 +75,34 @@ back() { is h2 2/2 && w h3 node list | awk '$1 == "w4" { print $3 }' | grep -q r
 check "the worker is back" eventually 15 back
 check "and its containers were left alone" same_containers
 
+echo "  -- a new address, a new authority and a revoked context"
+ends TERM h3
+on h3 ip address add 10.250.0.33/24 dev eth0
+check "a manager starts at another address" starts h3 start --bind-addr 10.250.0.33:7946 --api-addr 10.250.0.33:8080
+has_moved() {
+  w h1 cluster info -o json | tee /dev/stderr |
+    jq -e 'any(.servers[]; .id == "m3" and .healthy and .address == "10.250.0.33:7946")'
+}
+check "the others reach it there" eventually 60 has_moved
+remote() { on h4 env "XDG_CONFIG_HOME=$log/config" "$WARREN" "$@"; }
+gets_context() {
+  w h1 context export "$log/$1" && remote context import "$1" "$log/$1" && remote node list --context "$1"
+}
+is_denied() {
+  local code=0
+  remote node list --context "$1" || code=$?
+  equal $code 7
+}
+check "a context works" gets_context ann
+check "the authority is replaced" w h1 cluster rotate-ca --timeout 200s
+check "which ends that context" eventually 30 is_denied ann
+check "the worker still answers" eventually 30 w h2 service exec web -- echo hello </dev/null
+check "with the same containers" same_containers
+check "a new context works" gets_context bob
+serial=$(remote context list -o json | jq -r '.[] | select(.name == "bob").certificate')
+check "it is revoked" w h1 context revoke --serial "$serial"
+check "and is then denied" eventually 30 is_denied bob
+
 w h1 service delete web --timeout 60s >/dev/null 2>&1 || true
 gone() { equal "$(runs h4 | wc -l)" 0; }
 check "a service is deleted" eventually 20 gone

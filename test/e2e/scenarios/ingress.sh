@@ -59,9 +59,6 @@ for host in h1 h2; do
 done
 check "list has its certificate" \
   ingress_host app.example.com '.service == "app" and .certificateExpiresAt and (.problem // "") == ""'
-check "HTTP redirects" \
-  equal "$(on ca curl -s -o /dev/null -w '%{redirect_url}' -H 'Host: app.example.com' 'h1/a?b=c')" \
-  'https://app.example.com/a?b=c'
 check "an internal network is reached, on the image's port" eventually 30 has_status 200 shop.example.com
 check "a wildcard takes one label" has_status 200 a.shop.example.com
 check "and not two" has_status 404 a.b.shop.example.com

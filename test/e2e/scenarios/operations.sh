@@ -120,6 +120,9 @@ on h5 touch "$data/exit"
 check "the deletion finishes" eventually 60 newest_is state OPERATION_STATE_SUCCEEDED
 check "nothing is left" equal "$(names service list)$(names secret list)$(names volume list)" ""
 check "the data is in the trash" equal "$(names volume list --deleted)" shop_data
+check "undelete" api volume undelete shop_data
+check "brings it back" equal "$(api volume export shop_data - | tar -xO ./rows | sha256sum)" "${sum%% *}  -"
+check "it goes to the trash again" api volume delete shop_data
 check "which is emptied on request" api volume delete shop_data --now
 check "and frees the disk" equal "$(directories h5)" ""
 check "but the external network" equal "$(names network list)" "default proxy"

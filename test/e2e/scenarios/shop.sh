@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # suite: test-all
-# A real application from one Compose file, on five hosts: nginx, two web replicas, a migration, PostgreSQL and Redis. And --build.
+# A real application from one Compose file, on five hosts: nginx, two web replicas, a migration, PostgreSQL and Redis.
 machine_power_off
 for library in fleet probes; do
   # shellcheck source=/dev/null
@@ -48,30 +48,3 @@ check "the stack is deleted" says "volume shop_data on node" api stack rm shop
 check "and deployed again" deploy 3
 echo >>"$log/orders"
 check "with its data" has_every_order 3
-
-echo "  -- --build"
-project=$MACHINE/built
-mkdir -p "$project"
-cp "$(command -v busybox)" "$project"
-printf '%s\n' 'FROM scratch' 'ARG WORD' 'COPY busybox /' 'ENV WORD=$WORD' 'CMD ["/busybox", "sleep", "600"]' >"$project/Dockerfile"
-cat >"$project/compose.yaml" <<'END'
-services:
-  app:
-    build: {context: ., args: [WORD]}
-    stop_grace_period: 0s
-    deploy: {replicas: 2, update_config: {monitor: 0s}}
-END
-# Only buildah is on the PATH, with a store of its own.
-mkdir "$project.bin"
-printf '#!/bin/sh\nPATH=%s exec buildah --root %s --runroot %s --storage-driver vfs "$@"\n' "$PATH" "$project.store" "$project.run" >"$project.bin/buildah"
-chmod +x "$project.bin/buildah"
-build() { on "$API" env "PATH=$project.bin" ${1:+"WORD=$1"} "$WARREN" stack deploy -c "$project/compose.yaml" "${@:2}"; }
-check "without it the file is refused" refuses 2 'deploy with --build' build ""
-check "with it the image is built and runs" build "" --build
-check "on both workers" equal "$(running built_app '[.[].nodeId] | sort | join(" ")')" "h4 h5"
-check "the same sources change nothing" says 'Service unchanged' build "" --build
-check "nor does a deploy without it" says 'Service unchanged' build ""
-check "an argument rolls the service" says 'Service updated' build two --build
-check "to the new image" says WORD=two api service exec built_app -- /busybox env
-echo 'COPY missing /' >>"$project/Dockerfile"
-check "a failed build changes nothing" refuses 1 'no service was changed' build two --build

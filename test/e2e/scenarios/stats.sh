@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
-# Resource usage: warren stats and a worker's /metrics, against the kernel's files.
+# Resource usage: warren stats and a worker's /metrics, against the kernel's files. The dashboard's feed.
 machine_power_off
 for library in fleet probes; do
   # shellcheck source=/dev/null
@@ -39,5 +39,18 @@ check "nodes have their machine's memory" \
 check "an unknown name is an error" refuses 3 'no service or stack nope' api stats nope
 check "a worker's metrics have its tasks" grep -E '^warren_task_memory_limit_bytes\{service="shop_busy",slot="1",stack="shop",task="[a-z0-9]+"\} 67108864$' \
   <(on h2 curl -fsS 127.0.0.1:9090/metrics)
+
+echo "  -- the dashboard"
+api dashboard >"$log/url" 2>"$log/dashboard.log" &
+disown
+check "it prints its address" eventually 30 grep -q http "$log/url"
+url=$(cat "$log/url")
+check "it serves its page" says '<title>' on h1 curl -fsS -m 10 "$url"
+on h1 curl -fsSN "${url}feeds/cluster" >"$log/feed" 2>&1 &
+disown
+check "its feed has the services" eventually 30 grep -q '^data: .*"shop_busy"' "$log/feed"
+check "a service is created" service latecomer --replicas 0
+check "and the feed follows" eventually 30 grep -q '^data: .*"latecomer"' "$log/feed"
+
 ends KILL h2
 check "a node that does not answer is named" says 'node h2 is left out' api stats

@@ -1,0 +1,43 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+# `stack deploy --build` with buildah, from a manager that runs no tasks onto two workers.
+machine_power_off
+for library in fleet probes; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1 h2 h3
+API=h1
+check "a cluster begins" starts h1 cluster init --node-id h1 --manager-only
+token=$(api cluster join-token worker -q)
+for host in h2 h3; do
+  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+done
+
+project=$MACHINE/built
+mkdir -p "$project"
+cp "$(command -v busybox)" "$project"
+printf '%s\n' 'FROM scratch' 'ARG WORD' 'COPY busybox /' 'ENV WORD=$WORD' 'CMD ["/busybox", "sleep", "600"]' >"$project/Dockerfile"
+cat >"$project/compose.yaml" <<'END'
+services:
+  app:
+    build: {context: ., args: [WORD]}
+    stop_grace_period: 0s
+    deploy: {replicas: 2, update_config: {monitor: 0s}}
+END
+# Only buildah is on the PATH, with a store of its own.
+mkdir "$project.bin"
+printf '#!/bin/sh\nPATH=%s exec buildah --root %s --runroot %s --storage-driver vfs "$@"\n' \
+  "$PATH" "$project.store" "$project.run" >"$project.bin/buildah"
+chmod +x "$project.bin/buildah"
+build() {
+  on "$API" env "PATH=$project.bin" ${1:+"WORD=$1"} "$WARREN" stack deploy -c "$project/compose.yaml" "${@:2}"
+}
+check "without it the file is refused" refuses 2 'deploy with --build' build ""
+check "with it the image is built and runs" build "" --build
+check "on both workers" equal "$(running built_app '[.[].nodeId] | sort | join(" ")')" "h2 h3"
+check "the same sources change nothing" says 'Service unchanged' build "" --build
+check "nor does a deploy without it" says 'Service unchanged' build ""
+check "an argument rolls the service" says 'Service updated' build two --build
+check "to the new image" says WORD=two api service exec built_app -- /busybox env
+echo 'COPY missing /' >>"$project/Dockerfile"
+check "a failed build changes nothing" refuses 1 'no service was changed' build two --build

@@ -1,0 +1,39 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# A volume with `failover: auto` loses its node in a power cut. Its service returns on the standby with no command.
+machine_power_off
+for library in data failovers; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+fleet_up h1 h2 h3
+mount_srv h1
+check "a manager" starts h1 cluster init --node-id h1 --manager-only
+token=$(api cluster join-token worker -q)
+for host in h2 h3; do
+  check "$host joins" starts $host worker start --manager h1:8080 --node-id $host --token "$token"
+  c $host images import "$MACHINE/web.tar" >/dev/null
+done
+compose h1:shop "$(svc db rows:/www '' 'ports: ["8088:80"]')" \
+  'volumes: {rows: {x-warren: {standby: {failover: auto, every: 2s}}}}'
+check "a stack asks for automatic failover" api stack deploy -c /srv/shop/compose.yaml shop --timeout 2m
+check "a row is written" mark shop_db /www copied
+check "and copied" awaits_copy shop_rows
+check "a failover is possible" eventually 90 standby_is shop_rows .autoReady
+old=$(node_of shop_db)
+new=$(other "$old")
+serves() { equal "$(on h1 curl -fsS -m 3 "http://$1:8088/marker")" "$2"; }
+
+# A machine without power closes no connection.
+fleet_cut "$old"
+fleet_power_off "$old"
+check "after a power cut the other node serves the row" eventually 120 serves "$new" copied
+check "and has the volume" equal "$(volume shop_rows .nodeId)" "$new"
+check "status says from when the data is" eventually 30 has_condition failed-over 'as of 2'
+check "the service takes writes" eventually 30 mark shop_db /www later
+
+fleet_boot "$old"
+check "the old node returns" starts "$old" start
+check "and becomes the standby" eventually 120 has_standby shop_rows "$old"
+check "it runs nothing" still_run "$old" ""
+check "its port leads to the new data" eventually 60 serves "$old" later
+check "its old data is kept" equal "$(api volume export shop_rows-superseded-1 - | tar -xO ./marker)" copied
