@@ -10,8 +10,9 @@ set_clock() {
 program_on() { echo env "LD_PRELOAD=$MACHINE/clock-shift.so" "CLOCK_SHIFT_SECONDS=$clock_shift" "$WARREN"; }
 # shellcheck disable=SC2046 # words
 warren_on() { on "$1" $(program_on "$1") "${@:2}"; }
+m1() { warren_on h1 "$@"; }
 
-# The worker uses the system's containerd, so the image can be imported before the worker starts its tasks.
+# start_containerd HOST: a worker uses the system's containerd, so the image can be imported before its tasks start.
 start_containerd() {
   # containerd keeps the real time, so the worker's leases have already expired. Keep garbage collection away.
   cat >"$MACHINE/containerd.toml" <<'TOML'
@@ -24,9 +25,9 @@ disabled_plugins = [
 deletion_threshold = 1000000
 mutation_threshold = 1000000
 TOML
-  on h2 setsid containerd --config "$MACHINE/containerd.toml" </dev/null >>"$log/containerd.out" 2>&1 &
+  on "$1" setsid containerd --config "$MACHINE/containerd.toml" </dev/null >>"$log/containerd.out" 2>&1 &
   disown
-  eventually 30 on h2 test -S /run/containerd/containerd.sock && c h2 images import "$MACHINE/web.tar"
+  eventually 30 on "$1" test -S /run/containerd/containerd.sock && c "$1" images import "$MACHINE/web.tar"
 }
 # Replaces the function of fleet.sh, which addresses a containerd that Warren started.
 c() { on "$1" ctr --namespace warren "${@:2}"; }

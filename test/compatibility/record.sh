@@ -11,11 +11,21 @@ source "$COMPATIBILITY/harness.sh"
 source "$COMPATIBILITY/fixtures.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
+# shellcheck source=test/compatibility/site.sh
+source "$COMPATIBILITY/site.sh"
+# shellcheck source=test/compatibility/record-site.sh
+source "$COMPATIBILITY/record-site.sh"
 
 out=$MACHINE/recorded
 mkdir -p "$out"/{fixtures,expected,surface}
-m1() { warren_on h1 "$@"; }
 save() { "${@:2}" >"$out/$1"; }
+
+# hide_name_servers HOST...: a node stores the addresses of its DNS servers, which differ from machine to machine.
+hide_name_servers() {
+  local host
+  echo 'nameserver 10.250.0.11' >"$MACHINE/resolv.conf"
+  for host in "$@"; do on "$host" mount --bind "$MACHINE/resolv.conf" /etc/resolv.conf; done
+}
 
 # The API can set container labels, but no command or file can.
 create_with_container_labels() {
@@ -70,7 +80,8 @@ fields_of() {
     done
 }
 uses_every_spec_field() {
-  lacks_nothing <(fields_of warren.v1.ServiceSpec) <(jq -r '.[].spec | paths | last' "$out/expected/services.json")
+  lacks_nothing <(fields_of warren.v1.ServiceSpec) \
+    <(jq -r '.[].spec | paths | last' "$out"/expected/{services,site/specs}.json)
 }
 has_snapshot_and_entries() {
   cp -r "$(data_directory h1)/raft" "$MACHINE/raft"
@@ -89,6 +100,7 @@ require "API" save surface/api.txt "$COMPATIBILITY/surface.py" api "$MACHINE/api
 
 section "a cluster with state"
 fleet_up h1 h2 h3
+hide_name_servers h1 h2 h3
 for host in h1 h2; do mount_srv "$host" && copy_projects "$(srv_directory "$host")"; done
 # One year back, so that the certificates have expired and run.sh depends on its clock from the first day.
 set_clock $(($(date +%s) - 366 * 86400))
@@ -98,7 +110,7 @@ require "the manager starts" starts h1 cluster init --node-id m1 --manager-only 
 m1 cluster join-token worker -q >"$out/fixtures/rotated-token"
 m1 cluster join-token worker --rotate -q >"$out/fixtures/worker-token"
 m1 cluster join-token manager -q >"$out/fixtures/manager-token"
-require "containerd starts" start_containerd
+require "containerd starts" start_containerd h2
 require "the worker joins" starts h2 worker start --manager h1:8181 --token-file "$out/fixtures/worker-token" \
   --node-id w2 --cpu 4 --memory 4 --label zone=a --cni-subnet 10.77.0.0/24 --bridge shop0 --dns 10.250.0.11
 require "the worker gets a label" m1 node label w2 disk=ssd
@@ -145,7 +157,6 @@ done
 for file in "$release"/files/*.yaml; do
   require "${file##*/}" save "expected/$(basename "$file" .yaml).json" view_file h1 "$file"
 done
-require "every field of the spec is in use" uses_every_spec_field
 require "backup" m1 cluster backup "$out/fixtures/backup"
 require "the manager stops" ends TERM h1
 require "its log has a snapshot and later entries" has_snapshot_and_entries
@@ -155,6 +166,10 @@ pack worker "$(data_directory h2)"
 pack srv "$(srv_directory h2)"
 pack config "$XDG_CONFIG_HOME"
 echo $(($(date +%s) + clock_shift + 60)) >"$out/fixtures/time"
+fleet_down
+
+record_site
+require "every field of the spec is in use" uses_every_spec_field
 
 rm -rf "$release"/{fixtures,expected,surface}
 cp -r "$out"/* "$release"

@@ -10,6 +10,10 @@ source "$COMPATIBILITY/harness.sh"
 source "$COMPATIBILITY/fixtures.sh"
 # shellcheck source=test/compatibility/stacks.sh
 source "$COMPATIBILITY/stacks.sh"
+# shellcheck source=test/compatibility/site.sh
+source "$COMPATIBILITY/site.sh"
+# shellcheck source=test/compatibility/check-site.sh
+source "$COMPATIBILITY/check-site.sh"
 
 # still_offers NAME COMMAND...: it prints each line of surface/NAME.txt, except those in removed.txt.
 still_offers() {
@@ -24,6 +28,8 @@ matches() {
   # A service is stored once more when it gets its virtual IP, and a task or a volume when its data gets its records.
   [[ ! $1 =~ ^(services|revisions|tasks|volumes)$ ]] || filter='del(.[].meta | .version, .updatedAt)'
   [ "$1" != manager ] || filter='del(.description.featureLevel)'
+  # h5 has the restored backup, in which a schedule goes on from the time of the restore.
+  [ "$*" != 'services view_services h5' ] || filter+=' | del(.[].scheduleState.since)'
   "${@:2}" | "$COMPATIBILITY/contains.py" <(jq "$filter" "$release/expected/$1.json")
 }
 
@@ -99,7 +105,7 @@ check_surface() {
 check_offline_worker() {
   unpack worker "$(data_directory h2)"
   if has_stacks; then unpack srv "$(srv_directory h2)" && mount_srv h2; fi
-  require "containerd starts" start_containerd
+  require "containerd starts" start_containerd h2
   launches h2 start
   check "the worker starts the tasks of its journal without a manager" eventually 60 matches containers view_containers
   check "a container has its recorded settings" matches process view_process "$(container_of web)"
@@ -162,20 +168,46 @@ check_reconnected_worker() {
   check "no container was restarted" still_run h2 "$1"
 }
 
-# ./site is now the path itself, with its own mode, and no longer a copy.
-view_redeployed_files() { view_files | sed 's|/site/index.html 0:0 644|/site/index.html 0:0 444|'; }
+is_0_2_0() { [ "${release##*/}" = 0.2.0 ]; }
+
+# ./site is now the path itself, with its own mode. In 0.2.0 it was a copy.
+view_redeployed_files() {
+  if is_0_2_0; then view_files | sed 's|/site/index.html 0:0 644|/site/index.html 0:0 444|'; else view_files; fi
+}
+
+check_first_deploy_of_0_2_0() {
+  check "the first deploy gives the servers Compose's life cycle and live paths, and leaves the job alone" \
+    updates_only 'shop_db shop_web' h2 /srv/shop --context shop
+  check "also in the other stack" updates_only notes_app h1 "$MACHINE/checkout/notes"
+}
+
+# The spec has the inode of ./site, which the unpacked directory has only by chance.
+check_first_deploy() {
+  local recorded updated=shop_web
+  check "the first deploy from elsewhere changes nothing" is_unchanged shop h1 "$MACHINE/checkout/shop"
+  check "and restarts nothing" still_run h2 "$1"
+  recorded=$(jq -er '.shop_web.spec.task.container.options.livePaths[0].inode' "$release/expected/services.json")
+  [ "$(on h2 stat -c %i /srv/shop/site)" != "$recorded" ] || updated=''
+  check "on the worker it updates only the service whose directory was replaced" \
+    updates_only "$updated" h2 /srv/shop --context shop
+}
+
+# No task has mounted /srv/spool, so 0.2.0 stored nothing that its record could be made from.
+path_records() {
+  local records='["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]'
+  is_0_2_0 || records+=', ["/srv/spool", "w2", null, ["options"]]'
+  echo "[$records]"
+}
 
 check_redeploys() {
   local before containers
-  check "pins and paths have their records" holds 'map(select(.path) | [.path, .nodeId, .hasData, .services]) | sort ==
-    [["/srv/ledger", "w2", true, ["notes_app"]], ["/srv/shop/uploads", "w2", true, ["shop_web"]]]' \
+  check "pins and paths have their records" \
+    holds "map(select(.path) | [.path, .nodeId, .hasData, .services]) | sort == $(path_records)" \
     warren_on h1 volume list
   check "so has the copy of a relative path" \
     holds '.origin.path == "./pages"' warren_on h1 volume inspect notes_pages-15718756
   check "nothing was restarted before a deploy" still_run h2 "$1"
-  check "the first deploy gives the servers Compose's life cycle and live paths, and leaves the job alone" \
-    updates_only 'shop_db shop_web' h2 /srv/shop --context shop
-  check "also in the other stack" updates_only notes_app h1 "$MACHINE/checkout/notes"
+  if is_0_2_0; then check_first_deploy_of_0_2_0; else check_first_deploy "$1"; fi
   before=$(task_states)
   containers=$(runs h2)
   check "a stack from the worker is unchanged when deployed there" is_unchanged shop h2 /srv/shop --context shop
@@ -196,8 +228,8 @@ check_stack_deletion() {
   done
   check "only its own volumes are gone, and the records of paths stay" \
     holds 'map(.path // .name) | sort ==
-      ["/srv/ledger", "/srv/shop/uploads", "archive", "media", "notes_pages-15718756"]' warren_on h1 volume list
-  check "its volume of 0.2.0 comes back from the trash" warren_on h1 volume undelete shop_data
+      ('"$(path_records)"' | map(first)) + ["archive", "media", "notes_pages-15718756"]' warren_on h1 volume list
+  check "its volume comes back from the trash" warren_on h1 volume undelete shop_data
   check "its path on the worker is kept" grep -x uploaded "$(srv_directory h2)/shop/uploads/second"
 }
 
@@ -238,4 +270,5 @@ for release in "$COMPATIBILITY"/releases/${2:-*}; do
   fi
   check_tokens_and_metrics
   fleet_down
+  if has_site; then check_site; fi
 done
