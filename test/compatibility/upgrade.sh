@@ -8,11 +8,16 @@ version=${2:-$(basename -a "$COMPATIBILITY"/releases/* | sort -V | tail -n 1)}
 released=$("$COMPATIBILITY/released-binary.sh" "$version")
 # shellcheck source=test/compatibility/harness.sh
 source "$COMPATIBILITY/harness.sh"
+# shellcheck source=test/compatibility/standbys.sh
+source "$COMPATIBILITY/standbys.sh"
+# A release's file may change these: whether it has standbys, and whether its checks use a feature level that it lacks.
+has_standbys=false
+raises_feature_level=true
 # It defines the before_upgrade, with_* and after_upgrade functions: the checks of what this release lacks.
 # shellcheck source=/dev/null
 source "$COMPATIBILITY/releases/$version/upgrade.sh"
 
-# Host hN runs manager mN (1 to 3) or worker wN (4 and 5). h6 tries to join later. m1 runs no containers.
+# Host hN runs manager mN (1 to 3) or worker wN (4 and 5). h6 and h7 join later. m1 runs no containers.
 managers=(h1 h2 h3)
 container_hosts=(h2 h3 h4 h5)
 
@@ -53,8 +58,9 @@ writes_continue() { eventually 60 has_acknowledged $(($(wc -l <"$log/acknowledge
 
 # Reads the manager's own replica, not the leader's.
 has_every_write() {
+  cp "$log/acknowledged" "$log/expected"
   installed_cli "$1" service list --stale -o json | jq -r '.[].spec | "\(.name) \(.labels.number)"' >"$log/stored" &&
-    lacks_nothing "$log/acknowledged" "$log/stored"
+    lacks_nothing "$log/expected" "$log/stored"
 }
 
 restart() {
@@ -63,6 +69,11 @@ restart() {
     eventually 60 has_voters h1 3 && writes_continue
 }
 upgrade() { install_on "$1" new && restart "$1"; }
+
+upgrade_worker() {
+  local step=("$1 is upgraded" upgrade "$(host_of "$1")")
+  if $has_standbys; then in_mid_copy "${step[@]}"; else require "${step[@]}"; fi
+}
 
 # move_leadership_to HOST...: restarts the leader, with the binary it has, until one of the hosts leads.
 move_leadership_to() {
@@ -108,12 +119,28 @@ is_refused_for_old_managers() {
 
 join_h6=(manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2m)
 
+check_old_managers_are_refused() {
+  check "an old manager cannot join" \
+    is_refused on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
+  check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
+}
+
+# The upgrade alone does not raise the cluster's level, so the release can still read all that is stored.
+check_old_managers_are_admitted() {
+  require "an old manager joins" \
+    starts h7 manager join --leader h1:8080 --node-id m7 --manager-only --node-down 2m --token "$manager_token"
+  check "four managers vote" eventually 60 has_voters h1 4
+  check "the old manager has every acknowledged write" eventually 60 has_every_write h7
+  check "it leaves" old_cli h7 leave
+  require "three managers vote" eventually 60 has_voters h1 3
+}
+
 section "a cluster of release $version"
 mkdir "$MACHINE/bin"
 cp "$released" "$MACHINE/bin/warren-old"
 cp "$WARREN" "$MACHINE/bin/warren-new"
-fleet_up h1 h2 h3 h4 h5 h6
-for host in h1 h2 h3 h4 h5 h6; do install_on "$host" old; done
+fleet_up h1 h2 h3 h4 h5 h6 h7
+for host in h1 h2 h3 h4 h5 h6 h7; do install_on "$host" old; done
 # A debug build on a busy machine can take longer to restart than the default --node-down allows.
 require "m1 starts" starts h1 cluster init --node-id m1 --manager-only --node-down 2m
 manager_token=$(old_cli h1 cluster join-token manager -q)
@@ -137,7 +164,7 @@ background_job=$!
 require "writes are acknowledged" writes_continue
 
 section "a new worker with old managers"
-require "w4 is upgraded" upgrade h4
+upgrade_worker w4
 check "it runs a new task" runs_new_task old_cli h1 w4
 check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
 with_old_managers
@@ -160,14 +187,18 @@ section "an old worker with new managers"
 check "it runs a new task" runs_new_task new_cli h1 w5
 check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
 with_old_worker
-check "an old manager cannot join" \
-  is_refused on h6 timeout 60 "$(program_on h6)" "${join_h6[@]}" --token "$manager_token"
-check "the old worker cannot be promoted" is_refused new_cli h1 node promote w5 --detach
-check "neither became a manager" \
+if $raises_feature_level; then check_old_managers_are_refused; else check_old_managers_are_admitted; fi
+check "no old node is a manager" \
   holds 'map(select(.roles | index("ROLE_MANAGER")).id) | sort == ["m1", "m2", "m3"]' new_cli h1 node list
 
+if ! $has_standbys; then
+  section "the first standbys"
+  create_standbys w4 m3 intact
+  in_mid_copy "w4 is restarted" restart h4
+fi
+
 section "the last worker"
-require "w5 is upgraded" upgrade h5
+upgrade_worker w5
 with_new_workers
 touch "$log/stop"
 wait "$background_job"
@@ -177,10 +208,13 @@ for host in "${managers[@]}"; do
 done
 check "no write failed" equal "$(cat "$log/failed-writes")" ""
 
-# These succeed now, so the version was the reason for the refusals.
+# These succeed now, so the version was the reason for any refusal.
 install_on h6 new
 check "an upgraded manager joins" starts h6 "${join_h6[@]}" --token "$manager_token"
 check "the upgraded worker is promoted" new_cli h1 node promote w5
 check "five managers vote" eventually 60 has_voters h1 5
 check "no container was restarted" eventually 30 nothing_restarted
+
+section "the upgraded cluster"
+check_switchovers
 after_upgrade
