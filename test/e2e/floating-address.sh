@@ -59,3 +59,19 @@ conditions_are() {
 }
 keepalived_pids() { on "$1" cat /run/warren/warren0.vrrp/{keepalived,vrrp}.pid | xargs; }
 has_no_keepalived() { equal "$(on "$1" ps -eo stat=,comm= | awk '$1 !~ /^Z/ && $2 == "keepalived"')" ""; }
+
+# use_current_keepalived HOST...: until they reboot, they have that of Debian 13, which needs that release's C library.
+use_current_keepalived() {
+  local host package libc installed=/usr/sbin/keepalived
+  package=$("$E2E/../../scripts/debian-package.sh" keepalived trixie) &&
+    libc=$("$E2E/../../scripts/debian-package.sh" libc6 trixie)/usr/lib/$(uname -m)-linux-gnu || return 1
+  # The process is named after its loader.
+  cp "$libc"/ld-linux-*.so.? "$FLEET/keepalived"
+  printf '#!/bin/sh\nexec "%s" --library-path "%s" "%s" "$@"\n' "$FLEET/keepalived" "$libc" "$package$installed" |
+    install /dev/stdin "$FLEET/keepalived.sh"
+  for host in "$@"; do
+    # It does not start without the file of its build options.
+    on "$host" mount --bind "$package/etc/keepalived" /etc/keepalived || return 1
+    on "$host" mount --bind "$FLEET/keepalived.sh" $installed && on "$host" $installed --version || return 1
+  done
+}
