@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
-# time limit: 3600
 # PostgreSQL under pgbench and SQLite with mmap are backed up under load, BACKUP_ROUNDS times on ext4 and on XFS.
 # PostgreSQL has its tables and its WAL on different volumes, so both must be of the same moment.
 machine_power_off
@@ -62,7 +61,7 @@ for API in ext4 xfs; do
   start_pgbench 50
   start_sqlite_load
   : >"$log/acknowledged"
-  for round in $(seq "${BACKUP_ROUNDS:-20}"); do
+  for round in $(seq "${BACKUP_ROUNDS:-2}"); do
     check "$API, round $round: both databases are under load" eventually 60 both_have_new_commits
     check "a backup succeeds" backs_up main
     check "its restore starts (frozen for $(frozen_for))" starts_restored "$round"

@@ -14,7 +14,7 @@ for host in h1 h2; do
   done >"$log/load-$host" 2>&1 &
   loads+=($!)
 done
-for round in 1 2; do
+for round in $(seq "${RENEWAL_ROUNDS:-1}"); do
   old=$(serial h1 app.example.com)
   check "renewal $round reaches h1" eventually 120 not presents h1 app.example.com "$old"
   check "and h2" eventually 30 presents h2 app.example.com "$(serial h1 app.example.com)"

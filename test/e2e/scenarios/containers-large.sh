@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034
-# suite: test-all
+# suite: soak
 # The same with a dump that is larger than all buffers on its way.
 dump_megabytes=100
 # shellcheck source=/dev/null

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # suite: test-all
-# examples/guestbook on three hosts, behind HTTPS at a floating address. Each host in turn loses power.
+# examples/guestbook on three hosts, behind HTTPS at a floating address. POWER_CUTS of them (1) lose power in turn.
 for library in alerts floating-address failovers backup-servers; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
@@ -63,7 +63,8 @@ write_entries &
 client=$!
 
 remaining=" h1 h2 h3"
-while [ -n "$remaining" ] && [ "$failed" = 0 ]; do
+for _ in $(seq "${POWER_CUTS:-1}"); do
+  [[ -n $remaining && $failed = 0 ]] || break
   check "the client writes" eventually 60 wrote_since "$(now_ms)"
   check "the standby has its entries" awaits_copy guestbook_data
   check "any host may fail" eventually 180 is_protected

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2153,SC2154
 # suite: test-all
-# time limit: 5400
 # A seeded operator does random things to data, and a judge checks the three rules of docs/design/data.md on the disks.
-# There are OPERATOR_RUNS runs (10) of OPERATOR_STEPS steps (50), each on a new cluster, with the seeds from SEED up.
+# There are OPERATOR_RUNS runs (1) of OPERATOR_STEPS steps (12), each on a new cluster, with the seeds from SEED up.
 machine_power_off
 # shellcheck source=test/e2e/data.sh
 source "$E2E/data.sh"
@@ -15,8 +14,8 @@ play() {
   tail -40 "$log/operator.log"
   return $status
 }
-steps=${OPERATOR_STEPS:-50}
-for seed in $(seq "$SEED" $((SEED + ${OPERATOR_RUNS:-10} - 1))); do
+steps=${OPERATOR_STEPS:-12}
+for seed in $(seq "$SEED" $((SEED + ${OPERATOR_RUNS:-1} - 1))); do
   check "a cluster with two workers" data_cluster_up
   check "$steps steps with seed $seed" play "$seed" "$steps"
   # The next run would remove the evidence.

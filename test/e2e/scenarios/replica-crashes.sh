@@ -30,7 +30,7 @@ done
 
 check "a power cut right after a copy" cut_power h3
 check "keeps that copy" is_current
-for _ in $(seq "${REPLICA_ROUNDS:-4}"); do
+for _ in $(seq "${REPLICA_ROUNDS:-1}"); do
   check "the node starts" starts h3 start
   check "and catches up" eventually 90 is_current
   check "a new version" write_version

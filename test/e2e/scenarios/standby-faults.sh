@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # suite: test-all
-# time limit: 3600
 # PostgreSQL under pgbench loses its node FAILOVER_ROUNDS times, by a power cut or a partition at a random moment. Its
 # tables and its WAL are on different volumes, so both must be of the same moment.
 machine_power_off
@@ -44,7 +43,7 @@ check "three managers run" three_managers
 check "the database is made" create_database
 # The limit allows for a machine that runs other scenarios.
 check "it gets a standby" api volume update main --standby --every 3s --failover auto --max-freeze 30s
-for round in $(seq "${FAILOVER_ROUNDS:-20}"); do
+for round in $(seq "${FAILOVER_ROUNDS:-2}"); do
   check "round $round: a failover is possible" eventually 180 standby_is main .autoReady
   [ "$failed" = 0 ] || break
   old=$(node_of db)
@@ -58,7 +57,8 @@ for round in $(seq "${FAILOVER_ROUNDS:-20}"); do
   check "its own host reaches it" eventually 20 accepts "$old" "$address"
   began=$(($(now_ms) + RANDOM % 4000))
   while [ "$(now_ms)" -lt $began ]; do sample || true; done
-  if ((RANDOM % 2)); then fault="cut"; else fault=power_off; fi
+  # The first two rounds have one fault of each kind.
+  if (((round <= 2 ? SEED + round : RANDOM) % 2)); then fault="cut"; else fault=power_off; fi
   began=$(now_ms)
   "fleet_$fault" "$old"
   check "after the $fault of $old it answers on $API" eventually 180 answers

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034
-# Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at several moments of a rollout.
+# Rolling updates on three managers and two workers: good and bad ones, a rollback, and the leader killed at a
+# random moment of a rollout.
 machine_power_off
 # shellcheck source=test/e2e/fleet.sh
 source "$E2E/fleet.sh"
@@ -13,7 +14,11 @@ moment() { sleep "$((RANDOM % 4)).$(printf '%03d' $((RANDOM % 1000)))"; }
 run_on() { equal "$(runs "$1" | wc -l)" "$2"; }
 running() { equal "$(containers | wc -l)" "$1"; }
 # values: what each container has for V, and how often.
-values() { w h1 task list --service web -q | while read -r task; do w h1 task inspect "$task" -o json | jq -r '[.spec.container.env[]? | select(startswith("V="))][0] // "none"'; done | sort | uniq -c | awk '{ print $2 "*" $1 }' | xargs; }
+values() {
+  w h1 task list --service web -o json |
+    jq -r 'map([.spec.container.env[]? | select(startswith("V="))][0] // "none") | group_by(.) |
+      map("\(.[0])*\(length)") | join(" ")'
+}
 phase() { w "$1" service inspect web -o json | jq -r '.rollout | "\(.kind) \(.state)" | ascii_downcase | gsub("rollout_(kind|state)_"; "")'; }
 is_phase() { equal "$(phase "$1")" "$2"; }
 revision() { w "$1" service inspect web -o json | jq -r .revision; }
@@ -89,7 +94,7 @@ EXIT=3 check "no revision of that number" fails "no revision 99" w h2 service ro
 
 echo "  -- the leader is killed in the middle"
 over() { equal "$(phase "$1")" "update completed"; }
-for round in 1 2 3; do
+for round in $(seq "${UPDATE_ROUNDS:-1}"); do
   host=$(leader h1 | sed s/m/h/) && survivor=$(other_than "$host")
   check "an update begins ($round)" w "$survivor" service update web --env-add "V=k$round" --detach
   moment

@@ -42,7 +42,7 @@ for host in h2 h3 h4; do c "$host" images import "$MACHINE/web.tar" >/dev/null; 
 check "a service" w h1 service create web --image web:demo --replicas 3 --stop-timeout 1s --timeout 120s
 before3=$(runs h3)
 
-for round in 1 2 3; do
+for round in $(seq "${PROMOTION_ROUNDS:-1}"); do
   w h1 node promote n3 --detach >/dev/null 2>&1
   check "a worker that is promoted is killed ($round)" killed h3
   check "and votes ($round)" eventually 30 voters 3

@@ -1,0 +1,6 @@
+# shellcheck shell=bash
+# suite: soak
+# Three renewals in a row under load.
+: "${RENEWAL_ROUNDS:=3}"
+# shellcheck source=/dev/null
+source "$E2E/scenarios/certificates-renewal.sh"
