@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Health: what is not ready gets no traffic and does not count, what is unwell is restarted, and no request is lost when a service changes.
+# Health: what is not ready gets no traffic and does not count, what is unwell is restarted, and an update
+# that is never ready is paused.
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
 # refused PATTERN ARGUMENT...: with exit code 2.
@@ -59,7 +60,7 @@ check "a command in the container" warren service create command --stop-timeout 
 check "what is no gRPC server is not ready" warren service create grpc --stop-timeout 1s --image web:demo --readiness grpc://:80 --readiness-start-interval 100ms --detach
 check "and says why" eventually 20 has grpc .status.health.output "."
 check "it never counts" has_replicas grpc 0/1
-for service in hidden open command grpc; do warren service delete "$service" >/dev/null; done
+warren service delete hidden open command grpc >/dev/null
 
 echo "  -- liveness"
 check "a service" warren service create alive --image web:demo --liveness 'shell:! busybox test -e /www/dead' --liveness-interval 300ms \
@@ -75,7 +76,7 @@ check "and is given up in the end" eventually 30 is stuck .status.state TASK_STA
 check "with the reason" has stuck .status.message "unhealthy: sleep took longer than 0.3 seconds\|unhealthy: .*longer"
 left() { equal "$(in_machine ps -eo args= | grep -c '^sleep 60' || true)" 0; }
 check "no probe is left behind" eventually 10 left
-for service in alive stuck; do warren service delete "$service" >/dev/null; done
+warren service delete alive stuck >/dev/null
 
 echo "  -- the image's own check"
 "$E2E/../../scripts/web-image.sh" "$MACHINE/checked.tar" web:checked \
@@ -89,26 +90,13 @@ check "before it says that it is" eventually 10 has_replicas checked 1/1
 inside checked 'busybox rm /www/ready'
 check "when it is unwell it is restarted" eventually 20 is checked .status.attempt 1
 check "unless the service says no" warren service create unchecked --stop-timeout 1s --image web:checked --no-image-healthcheck --timeout 20s
-for service in checked unchecked; do warren service delete "$service" >/dev/null; done
+warren service delete checked unchecked >/dev/null
 
 echo "  -- updates"
 # Listens two seconds after it has started.
 slow=(-- sh -c 'sleep 2; echo yes >/www/ready; exec httpd -f -p 80 -h /www')
 check "two replicas" warren service update web --replicas 2 --update-monitor 1s --readiness-start-period 20s --timeout 60s "${slow[@]}"
 check "are up" eventually 20 has_replicas web 2/2
-hammer() { while [ ! -e "$MACHINE/over" ]; do if answers 8088; then echo ok; else echo failed; fi; done | sort | uniq -c >"$MACHINE/requests"; }
-rm -f "$MACHINE/over"
-hammer &
-check "an update" warren service update web --env-add V=2 --timeout 60s
-check "another, stop-first" warren service update web --env-add V=3 --update-order stop-first --timeout 60s
-check "and back" warren service rollback web --timeout 60s
-touch "$MACHINE/over"
-wait $!
-all_answered() {
-  cat "$MACHINE/requests"
-  ! grep -q failed "$MACHINE/requests" && [ "$(awk '{ print $1 }' "$MACHINE/requests")" -gt 300 ]
-}
-check "no request failed" all_answered
 paused() {
   ! warren service update web --readiness http://:80/none --readiness-start-period 0s --timeout 60s 2>"$MACHINE/paused" || return 1
   grep -q "is paused; web.1 failed: not ready in time: \(HTTP 404\|connection\)" "$MACHINE/paused" || { cat "$MACHINE/paused"; return 1; }

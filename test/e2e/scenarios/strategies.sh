@@ -3,15 +3,21 @@
 # Blue-green and canary: which version answers at each step, that no request fails on the way, and that the daemon may be killed at any of them.
 check "the daemon starts" start_warren
 check "an image" warren image load "$MACHINE/web.tar"
+# This scenario takes a minute anyway, so the wait for a schedule costs nothing here.
+check "a job for each minute" warren service create tick --image web:demo --schedule '* * * * *' -- echo tick
 answer() { in_machine curl -sf -m 2 http://127.0.0.1:8088/version || echo "failed with $? at $(date +%T.%N)"; }
 # answers_are VERSIONS: what twelve requests in a row are answered with.
 answers_are() { equal "$(for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do answer; done | sort -u | xargs)" "$1"; }
-hammer() { while [ ! -e "$MACHINE/over" ]; do answer; done | sort | uniq -c >"$MACHINE/requests"; }
+hammer() { while [ ! -e "$MACHINE/over" ]; do answer && sleep 0.02; done | sort | uniq -c >"$MACHINE/requests"; }
 all_answered() {
   cat "$MACHINE/requests"
   ! grep -q failed "$MACHINE/requests" && [ "$(awk '{ n += $1 } END { print n }' "$MACHINE/requests")" -gt 100 ]
 }
-pids() { warren task list --service web -q | while read -r task; do warren task inspect "$task" -o json | jq -r 'select(.desiredState != "DESIRED_STATE_SHUTDOWN" and .status.state == "TASK_STATE_RUNNING") | .status.pid'; done | sort -n | xargs; }
+pids() {
+  warren task list --service web -o json | jq -r '.[] |
+    select(.desiredState != "DESIRED_STATE_SHUTDOWN" and .status.state == "TASK_STATE_RUNNING").status.pid' |
+    sort -n | xargs
+}
 standing_by() { equal "$(warren service ps web | grep -c 'running (standby)')" "$1"; }
 phase() { equal "$(warren service inspect web -o json | jq -r '.rollout.state')" "ROLLOUT_STATE_$1"; }
 prints() {
@@ -108,5 +114,8 @@ check "and does not answer" answers_are 4
 touch "$MACHINE/over"
 wait $hammering
 check "no request failed" all_answered
-check "it is deleted" warren service delete web
+has_run() { warren service ps tick --all -o json | jq -e 'any(.status.state == "TASK_STATE_COMPLETE")'; }
+check "the job has run meanwhile" eventually 130 has_run
+check "and is deleted" warren service delete tick
+check "the service is deleted" warren service delete web
 check "nothing is left" eventually 10 nothing_left

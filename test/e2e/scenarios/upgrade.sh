@@ -5,7 +5,8 @@ machine_power_off
 source "$E2E/fleet.sh"
 fleet_up h1 h2 h3 h4
 # What is installed on each machine, and what comes: two files, as it would be.
-for host in h1 h2 h3 h4; do install -D -m 755 "$WARREN" "$FLEET/bin/$host/warren"; done
+for file in old new; do install -D -m 755 "$WARREN" "$FLEET/bin/$file"; done
+for host in h1 h2 h3 h4; do mkdir "$FLEET/bin/$host" && ln "$FLEET/bin/old" "$FLEET/bin/$host/warren"; done
 program_on() { echo "$FLEET/bin/$1/warren"; }
 leads() { w "$1" cluster info | sed -n 's/^  Leader ID: m/h/p'; }
 # All vote, none is away or behind.
@@ -35,7 +36,7 @@ load=$!
 upgrade() {
   echo "$1" >"$log/busy"
   sleep 0.5
-  install -m 755 "$WARREN" "$FLEET/bin/$1/warren.new"
+  ln "$FLEET/bin/new" "$FLEET/bin/$1/warren.new"
   mv "$FLEET/bin/$1/warren.new" "$FLEET/bin/$1/warren"
   ends TERM "$1"
   starts "$1" start
