@@ -100,7 +100,8 @@ check "was waited for" has_replicas web 3/3
 check "db was not touched" equal "$(pids db)" "$(tail -1 <<<"$before")"
 colours() { equal "$(for task in $(warren task list --service web -q); do warren task inspect "$task" -o json | jq -r '.spec.container.env[0]'; done | sort -u)" "$1"; }
 check "all have it" colours COLOUR=green
-printf 'name: web\nimage: web:demo\nreplicas: 3\nupdate: {monitor: 2s}\ncommand: [sh, -c, "echo broken >&2; exit 3"]\n%b' \
+printf 'name: web\nimage: web:demo\nreplicas: 3\nupdate: {monitor: 2s}\n%b%b' \
+  'command: [sh, -c, "echo broken >&2; exit 3"]\n' \
   '---\nname: new\nimage: web:demo\nstop-timeout: 0s\n' >"$files/broken.yaml"
 check "a change that does not run fails" fails 1 'the update of web is paused; web.1 failed' apply -f "$files/broken.yaml" --timeout 120s
 check "the other was waited for" has_replicas new 1/1

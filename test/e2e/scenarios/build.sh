@@ -16,7 +16,8 @@ done
 project=$MACHINE/built
 mkdir -p "$project"
 cp "$(command -v busybox)" "$project"
-printf '%s\n' 'FROM scratch' 'ARG WORD' 'COPY busybox /' 'ENV WORD=$WORD' 'CMD ["/busybox", "sleep", "600"]' >"$project/Dockerfile"
+printf '%s\n' 'FROM scratch' 'ARG WORD' 'COPY busybox /' 'ENV WORD=$WORD' 'CMD ["/busybox", "sleep", "600"]' \
+  >"$project/Dockerfile"
 cat >"$project/compose.yaml" <<'END'
 services:
   app:
