@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <grp.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <net/if.h>

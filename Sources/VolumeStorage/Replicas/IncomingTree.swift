@@ -16,7 +16,7 @@ package struct IncomingTree: Sendable {
   init(_ directory: OriginalData) { self.directory = directory }
 
   /// Makes rsync compare the changed files by content, and splits hard links that the sender no longer has, since a
-  /// write in place would change both names. Sparse files get their holes.
+  /// write in place would change both names.
   package mutating func prepare(_ files: [ListedFile]) async throws {
     self = try await BlockingExecutor.run { [self] in
       var tree = self
@@ -39,47 +39,34 @@ package struct IncomingTree: Sendable {
   }
 
   private mutating func prepare(_ file: ListedFile, below top: Inode) throws {
+    let presentBytes = try prepareEntry(of: file, below: top)
+    if file.hasHoles, presentBytes < file.size { rsync.makesHoles = true }
     if file.isChanged { rsync.largestFileBytes = max(rsync.largestFileBytes, file.size) }
+  }
+
+  /// Follows no link.
+  /// - Returns: the size of what rsync will find there.
+  private mutating func prepareEntry(of file: ListedFile, below top: Inode) throws -> Int {
     let names = file.path.split(separator: UInt8(ascii: "/")).map { RawPath($0) }
     guard let name = names.last, !file.path.contains(0), !names.contains(RawPath("..".utf8)) else {
       throw Errno.invalidArgument
     }
-    let needsHoles = file.isChanged && (file.isSparse ?? file.hasHoles)
-    guard let parent = try Self.directory(names.dropLast(), below: top, creating: needsHoles) else { return }
-    defer { withExtendedLifetime(parent) {} }
-    try splitHardLink(name, in: parent, from: file.linkGroup)
-    if needsHoles { try Self.extendWithHole(name, in: parent, to: file.size) }
-    guard file.isChanged, try FileStamp(name, in: parent)?.type == S_IFREG else { return }
-    let other = timespec(tv_sec: file.modifiedSeconds == 1000 ? 2000 : 1000, tv_nsec: 0)
-    try Errno.check(utimensat(parent.descriptor, name.cString, [other, other], AT_SYMLINK_NOFOLLOW))
-  }
-
-  private mutating func splitHardLink(_ name: RawPath, in parent: Inode, from linkGroup: Int?) throws {
-    guard let stamp = try FileStamp(name, in: parent), stamp.type != S_IFDIR else { return }
-    if let group = linkGroups[stamp.inode], group == nil || group != linkGroup {
-      try Errno.check(unlinkat(parent.descriptor, name.cString, 0))
-    } else if stamp.links > 1 {
-      linkGroups[stamp.inode] = .some(linkGroup)
-    }
-  }
-
-  /// Follows no link. Nil when a name is missing or is not a directory.
-  private static func directory(_ names: ArraySlice<RawPath>, below top: Inode, creating: Bool) throws -> Inode? {
     var parent = top
-    for name in names {
-      if creating, mkdirat(parent.descriptor, name.cString, 0o700) != 0, errno != EEXIST {
-        throw Errno(rawValue: errno)
-      }
-      guard let next = try parent.entry(name), try FileStamp(next).type == S_IFDIR else { return nil }
+    defer { withExtendedLifetime(parent) {} }
+    for step in names.dropLast() {
+      guard let next = try parent.entry(step), try FileStamp(next).type == S_IFDIR else { return 0 }
       parent = next
     }
-    return parent
-  }
-
-  /// Creates the file if it is missing. rsync writes only the blocks that differ, so runs of zeros stay holes.
-  private static func extendWithHole(_ name: RawPath, in parent: Inode, to size: Int) throws {
-    if let stamp = try FileStamp(name, in: parent), stamp.type != S_IFREG || stamp.version.size >= size { return }
-    let file = try Inode(openat(parent.descriptor, name.cString, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600))
-    try withExtendedLifetime(file) { try Errno.check(ftruncate(file.descriptor, size)) }
+    guard let stamp = try FileStamp(name, in: parent), stamp.type != S_IFDIR else { return 0 }
+    if let group = linkGroups[stamp.inode], group == nil || group != file.linkGroup {
+      try Errno.check(unlinkat(parent.descriptor, name.cString, 0))
+      return 0
+    }
+    if stamp.links > 1 { linkGroups[stamp.inode] = .some(file.linkGroup) }
+    if file.isChanged, stamp.type == S_IFREG {
+      let other = timespec(tv_sec: file.modifiedSeconds == 1000 ? 2000 : 1000, tv_nsec: 0)
+      try Errno.check(utimensat(parent.descriptor, name.cString, [other, other], AT_SYMLINK_NOFOLLOW))
+    }
+    return stamp.version.size
   }
 }

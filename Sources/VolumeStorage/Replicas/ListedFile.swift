@@ -8,9 +8,6 @@ package struct ListedFile: Codable, Sendable {
   var linkGroup: Int?
   var isChanged: Bool
   var size: Int
-  /// Nil from Warren 0.3.0.
-  var isSparse: Bool?
-  /// `isSparse` as Warren 0.3.0 sends it. Always sent as false, because a receiver of 0.3.0 would use `rsync --sparse`.
-  var hasHoles = false
+  var hasHoles: Bool
   var modifiedSeconds: Int
 }

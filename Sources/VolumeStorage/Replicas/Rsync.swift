@@ -17,8 +17,10 @@ package struct Rsync: Codable, Equatable, Sendable {
   /// Errors of the socket or the stream, and the timeout.
   private static let connectionFailures: Set<Int32> = [10, 12, 30]
 
-  /// Unused. Warren 0.3.0 requires the key.
-  private var makesHoles = false
+  /// Off unless new holes are needed, because rsync then rewrites every run of zeros in the files that it updates.
+  /// A run with it must be followed by one without: rsync before 3.3 keeps the old bytes where a file now ends in
+  /// zeros, and exits with 0 (see its NEWS for 3.3.0).
+  package var makesHoles = false
   /// rsync keeps the checksums of a whole file in memory, so a large file needs large blocks.
   var largestFileBytes = 0
 
@@ -38,13 +40,11 @@ package struct Rsync: Codable, Equatable, Sendable {
   private var options: [String] {
     var block = Self.blockRange.lowerBound
     while block < Self.blockRange.upperBound, largestFileBytes / block > 1 << 20 { block *= 2 }
-    // Never add --sparse: with --inplace, rsync before 3.3 keeps the old bytes where a file now ends in zeros (its
-    // NEWS for 3.3.0). `IncomingTree` makes the holes.
     // The second X also copies the attributes that rsync itself uses, as in the volume of a backup server.
     return [
       "--archive", "--hard-links", "--acls", "-XX", "--numeric-ids", "--modify-window=-1", "--inplace",
       "--delete-before", "--force", "--compress", "--compress-level=1", "--timeout=120", "--block-size=\(block)",
-    ]
+    ] + (makesHoles ? ["--sparse"] : [])
   }
 
   /// - Parameters:

@@ -42,6 +42,13 @@ package struct TreeScan: Sendable {
     }
   }
 
+  /// The same scan, for which a receiver does not ask for `Rsync.makesHoles`.
+  package var withoutHoles: TreeScan {
+    var scan = self
+    for index in files.indices { scan.files[index].hasHoles = false }
+    return scan
+  }
+
   private mutating func add(_ entry: Inode, at names: [RawPath], _ cancellation: ThreadCancellation) throws {
     try cancellation.check()
     let now = Int(clinux_realtime())
@@ -70,7 +77,7 @@ package struct TreeScan: Sendable {
     files.append(
       ListedFile(
         path: path, linkGroup: linkGroups[identity], isChanged: isChanged, size: size,
-        isSparse: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds))
+        hasHoles: size - stamp.allocatedBytes >= Self.smallestHoleBytes, modifiedSeconds: stamp.modifiedSeconds))
   }
 
   private mutating func isTrusted(_ entry: Inode, _ stamp: FileStamp, at now: Int) throws -> Bool {

@@ -135,10 +135,23 @@ struct ReplicaSender: Sendable {
     return Outcome(isFenced: isFenced, changedBytes: changed.isEmpty ? nil : total)
   }
 
+  /// - Returns: false when some files could not be sent.
   private func transfer(
     _ tree: OriginalData, id: String, _ scan: TreeScan, mayChange: Bool, _ link: ReplicationLink,
     progress: @Sendable (Int64) async throws -> Void
   ) async throws -> Bool {
+    let first = try await runRsync(tree, id: id, scan, mayChange: mayChange, link, progress: progress)
+    guard first.madeHoles else { return first.isComplete }
+    // That run may have left old bytes; see `Rsync.makesHoles`. This one compares the changed files again.
+    return try await runRsync(tree, id: id, scan.withoutHoles, mayChange: mayChange, link) { _ in
+      try await progress(scan.changedBytes)
+    }.isComplete
+  }
+
+  private func runRsync(
+    _ tree: OriginalData, id: String, _ scan: TreeScan, mayChange: Bool, _ link: ReplicationLink,
+    progress: @Sendable (Int64) async throws -> Void
+  ) async throws -> (isComplete: Bool, madeHoles: Bool) {
     try await link.tell(.volume(id: id, sizeBytes: scan.allocatedBytes))
     for start in stride(from: 0, to: scan.files.count, by: Self.filesInMessage) {
       try await link.tell(.files(list: Array(scan.files[start...].prefix(Self.filesInMessage))))
@@ -158,6 +171,6 @@ struct ReplicaSender: Sendable {
       throw error
     }
     guard case .done = try await link.receive() else { throw ReplicationMessage.unexpected }
-    return isComplete
+    return (isComplete, rsync.makesHoles)
   }
 }

@@ -22,6 +22,8 @@ check "the volume gets a standby" api volume update data --standby --every 1h
 check "which is copied" eventually 60 has_standby data h2
 check "the service writes zeros" run db 'cd /d && printf "\004\000" >row && busybox head -c 300000 /dev/zero >wiped &&
   busybox dd if=/dev/zero of=segment bs=64k count=16 && echo end | busybox dd of=sparse bs=1M seek=50'
+# rsync's weak checksum of a block of spaces equals that of zeros, which makes a comparison with a large hole very slow.
+check "and spaces before a hole" run db 'printf "%1000000s" "" >/d/spaces && busybox truncate -s 400M /d/spaces'
 written=$(run db "$digests")
 check "a switchover" api volume failover data --timeout 2m </dev/null
 check "moves the service" eventually 30 runs_on db h2
