@@ -12,7 +12,7 @@ extension Restic {
     package var sizeBytes: Int64
   }
 
-  /// The snapshot may lack data, so restores pass over it.
+  /// The files that could be read were saved, in a snapshot that restores pass over.
   package struct Incomplete: Error {
     package var message: String
   }
@@ -48,16 +48,20 @@ extension Restic {
         if let status = Self.read($0, into: reading) { progress(status.bytesDone ?? 0, status.totalBytes ?? 0) }
       }
     }
+    let summary = reading.value.withLock { $0.summary }
+    if exit.messages.hasLostLock { throw await discardUnlockedBackup(summary?.snapshotId) }
     guard exit.status == 0 || exit.status == 3 else {
       throw exit.messages.error(status: exit.status, repository: repository)
     }
-    let summary = reading.value.withLock { $0.summary }
     guard let short = summary?.snapshotId, let id = try await snapshots([short]).first?.id else {
       throw WarrenError(.dataLoss, "restic ended, but \(repository) has no new snapshot; run 'warren backup check'")
     }
-    guard var message = Self.defect(after: exit, isLive: snapshot.kind == .live) else {
+    let unread = exit.messages.unreadFiles
+    // Live files may be deleted while they are read.
+    if exit.status == 0 || snapshot.kind == .live && unread.isEmpty && exit.messages.hasVanishedFiles {
       return Saved(id: id, sizeBytes: summary?.totalBytesProcessed ?? 0)
     }
+    var message = "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
     do { try await run(["tag", "--add", BackupSnapshot.incompleteTag, id], timeout: Self.shortTimeout) } catch {
       message += "; snapshot \(id.prefix(8)) could not be marked as incomplete, so remove it with 'restic forget'"
     }
@@ -77,16 +81,19 @@ extension Restic {
     return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
   }
 
-  /// Why a new snapshot may lack data; nil when it is complete.
-  private static func defect(after exit: Exit, isLive: Bool) -> String? {
-    if exit.messages.hasLostLock {
-      return "the backup's lock was removed, so a prune may have deleted its data; run 'warren backup check', "
-        + "and compare the clocks of the machines that use the repository"
+  /// A prune may have deleted packs that the backup then added to the index, and later backups would rely on them.
+  /// - Returns: the error to report.
+  private func discardUnlockedBackup(_ id: String?) async -> WarrenError {
+    let problem = "the backup's lock on \(repository) was removed, so a prune may have deleted its data"
+    // Newer versions call the second "repair index", and still accept this name.
+    let repairs = (id.map { [["forget", $0]] } ?? []) + [["rebuild-index"]]
+    do {
+      for command in repairs { try await run(command) }
+    } catch {
+      let commands = repairs.map { "'restic \($0.joined(separator: " "))'" }.joined(separator: " and ")
+      return WarrenError(.dataLoss, "\(problem); later backups may be damaged until you run \(commands)", cause: error)
     }
-    let unread = exit.messages.unreadFiles
-    // Live files may be deleted while they are read.
-    if exit.status == 0 || isLive && unread.isEmpty && exit.messages.hasVanishedFiles { return nil }
-    return "some files could not be read (\(unread.joined(separator: ", "))); check the node's disk"
+    return WarrenError(.conflict, "\(problem); it was discarded; compare the clocks of the machines, and back up again")
   }
 
   /// - Returns: the latest status.
