@@ -147,6 +147,7 @@ finish() {
   printf '\n== summary\n'
   printf '%s\n' "${rows[@]}"
   printf '%-31s %6s\n' total "$(clock $SECONDS)"
+  grep -ah '^  SKIP ' "$logs"/*.log | sort -u || true
   if [ -z "$concluded" ]; then
     echo "The run stopped early; the remaining steps did not run."
     [ "$total_failed" != 0 ] || total_failed=1

@@ -21,8 +21,11 @@ jobs:
     - uses: actions/checkout@v4
       with:
         fetch-depth: 0
-    - run: apt-get update && apt-get install -y --no-install-recommends make
+    - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
     - run: .ci/run
     - if: ${{ failure() }}
       uses: actions/upload-artifact@v4
@@ -46,7 +49,11 @@ jobs:
     timeout-minutes: 150
     steps:
     - uses: actions/checkout@v4
-    - run: apt-get update && apt-get install -y --no-install-recommends make && git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - run: apt-get update && apt-get install -y --no-install-recommends make bzip2
+    - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
     - run: make coverage
     - run: tail -1 .build/coverage/summary.txt >>"$GITHUB_STEP_SUMMARY"
     - uses: actions/upload-artifact@v4

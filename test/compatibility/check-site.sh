@@ -77,6 +77,10 @@ check_lost_site() {
 
 check_site() {
   section "the site of ${release##*/}"
+  if [ -z "${CI:-}" ] && ! can_get_traefik; then
+    echo "  SKIP  the site of ${release##*/} is not tested: install micromamba, which gets Traefik"
+    return
+  fi
   site_up
   set_clock "$(cat "$release/fixtures/site/time")"
   unpack site/manager "$(data_directory h1)"
