@@ -5,6 +5,10 @@ set -euo pipefail
 repository=$(cd "$(dirname "$0")/.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+if git -C "$repository" ls-files --others -- Sources | grep .; then
+  echo "error: the binary was built with these files, which a clone lacks; commit or remove them" >&2
+  exit 1
+fi
 git clone -q "file://$repository" "$work/clone"
 install -D "${1:?usage: clone.sh BINARY}" "$work/clone/bin/warren"
 make --no-print-directory -C "$work/clone" install DESTDIR="$work/root"
