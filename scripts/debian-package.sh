@@ -5,8 +5,12 @@ set -euo pipefail
 package=$1 suite=$2
 target=$(realpath -m "$(dirname "$0")/../.build/debian/$suite/$package")
 
+# Scenarios that run at the same time ask for the same packages.
+mkdir -p "${target%/*}"
+exec 9>"$target.lock"
+flock 9
+
 if [ ! -d "$target" ]; then
-  mkdir -p "${target%/*}"
   work=$(mktemp -d "$target.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   cd "$work"

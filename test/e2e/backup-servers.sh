@@ -48,7 +48,8 @@ server_listeners() { equal "$(on "$1" ss -Hltn "sport = $2" | head -1 | wc -l)" 
 # use_current_restic HOST: until it reboots, it has the current restic in place of the distribution's.
 use_current_restic() {
   local restic
-  restic=$(program restic) && on "$1" mount --bind "$restic" /usr/bin/restic
+  restic=$("$E2E/../../scripts/debian-package.sh" restic sid) &&
+    on "$1" mount --bind "$restic/usr/bin/restic" /usr/bin/restic
 }
 
 # use_current_ssh HOST: the same for the OpenSSH client. It finds its libraries by its own path, so a script calls it.

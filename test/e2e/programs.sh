@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Other projects' programs for the tests. They are unpacked under .build/programs once, and never installed.
 
-# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|restic|ssh|sshd: prints its path.
+# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|ssh|sshd: prints its path.
 program() (
   set -e
   root=$(realpath -m "$E2E/../../.build/programs")
@@ -10,7 +10,7 @@ program() (
   exec 9>"$1.lock"
   flock 9
   case $1 in
-    traefik* | actionlint | docker-compose | rclone | restic | ssh)
+    traefik* | actionlint | docker-compose | rclone | ssh)
       path=$root/$1/bin/${1%[23]} package=${1/traefik/traefik=}
       [ "$1" != ssh ] || package=openssh
       [ -x "$path" ] || command -v micromamba >/dev/null || { echo "error: $1 comes from conda-forge; install micromamba" >&2 && exit 1; }
