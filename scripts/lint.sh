@@ -45,8 +45,23 @@ lint_python() {
   done
 }
 
+lint_scenarios() {
+  local durations=test/e2e/durations.txt scenarios=(test/e2e/scenarios/*.sh)
+  if ! diff <(basename -s .sh "${scenarios[@]}" | sort) <(sed -E '/^#/d; s/^(\S+) +[0-9]+$/\1/; t; s/$/?/' $durations |
+    sort); then
+    echo "error: $durations needs one line 'NAME SECONDS' for each scenario; add those with <, remove those with >" >&2
+    status=1
+  fi
+  # A scenario in an unknown suite would never run.
+  if grep '^# suite:' "${scenarios[@]}" | grep -vE ':# suite: (test-all|soak)$'; then
+    echo "error: a scenario's suite must be test-all or soak" >&2
+    status=1
+  fi
+}
+
+all=(swift shell python template workflows mutations scenarios)
 scripts/dependencies.sh lint
-[ $# -gt 0 ] || set -- swift shell python template workflows mutations
+[ $# -gt 0 ] || set -- "${all[@]}"
 for linter in "$@"; do
   echo "lint: $linter"
   case $linter in
@@ -56,8 +71,9 @@ for linter in "$@"; do
     template) test/lima/check-template || status=1 ;;
     workflows) test/lima/check-workflows || status=1 ;;
     mutations) scripts/sim.sh check-mutations || status=1 ;;
+    scenarios) lint_scenarios ;;
     *)
-      echo "error: there is no linter '$linter'; choose from: swift shell python template workflows mutations" >&2
+      echo "error: there is no linter '$linter'; choose from: ${all[*]}" >&2
       exit 2
       ;;
   esac

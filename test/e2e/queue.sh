@@ -34,7 +34,7 @@ collect() {
   sed -E "/$counts/d" "$output"
   passed=$((passed + its_passed)) failed=$((failed + its_failed))
   [ "$its_failed" = 0 ] || failures+=("$name")
-  printf '%-16s %4d\n' "$name" $((SECONDS - started[$name])) >>"$outputs/durations"
+  printf '%-25s %4d\n' "$name" $((SECONDS - started[$name])) >>"$outputs/durations"
 }
 
 # Stops the scenarios that still run and waits until they have removed their machines.
