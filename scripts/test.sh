@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# test.sh [STEP...]: the gate, "make test". It runs the same steps on every machine; see docs/testing/gate.md.
+# test.sh [STEP...]: the gate, "make test". See docs/testing/gate.md.
 # With STEP names it runs only those, after the builds that they need.
 set -euo pipefail
 cd "$(dirname "$0")/.."
