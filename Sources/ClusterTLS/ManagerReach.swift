@@ -52,7 +52,7 @@ package final class ManagerReach: Sendable {
           time: StallWatch.pingInterval, timeout: .seconds(3600), allowWithoutCalls: true)
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
-        config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
+        config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { [fallback, failures, traffic] channel in
           channel.eventLoop.makeCompletedFuture {
             let handler = PortFallback.Handler(fallback, failures: failures)

@@ -35,7 +35,7 @@ package final class ContainerdClient: Sendable {
         config.backoff.max = .seconds(1)
         config.connection.flushCoalescing = nil
         config.http2.targetWindowSize = 1 << 20
-        config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
+        config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
         config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(PingShield(), position: .first) }
         }

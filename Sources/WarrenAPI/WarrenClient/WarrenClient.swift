@@ -32,11 +32,14 @@ package struct WarrenClient: Sendable {
     let transport = try HTTP2ClientTransport.Posix(
       target: .unixDomainSocket(path: socketPath, authority: "localhost"), transportSecurity: .plaintext,
       config: .defaults { config in
+        // While the socket is unwritable, swift-nio-http2 1.46 queues a window update for each frame that it reads.
+        // With the default of 8 MiB their sum overflows the window, which ends the connection.
+        config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
         config.connection.maxIdleTime = nil
         config.backoff.initial = .milliseconds(50)
         config.backoff.max = .seconds(1)
-        config.channelDebuggingCallbacks.onCreateHTTP2Stream = UnwritableFlush.install
+        config.channelDebuggingCallbacks.onCreateHTTP2Stream = ClosedStreamGuard.install
       },
       serviceConfig: .warren, eventLoopGroup: executor.loop)
     let client = client(by: transport, mayBeStale: mayBeStale)
