@@ -111,7 +111,9 @@ EOF
 # One bug is switched on at a time.
 mutants() {
   local seeds=${1:-500} dir=$work-mutants number name missed=0
-  mutate "$dir"
+  mutate "$dir/next"
+  # Files that are the same keep their times, and are not compiled again.
+  rsync --recursive --checksum --delete "$dir"/next/{Sources,TestSupport} "$dir"
   package "$dir"
   local built
   built=$(build "$dir")
@@ -124,6 +126,10 @@ mutants() {
     local status=0 known
     # Most seeds find nothing; the one that did when the bug was written down most likely still does.
     known=$(sed -n 's/^# seed //p' "$mutations/$name.mutation")
+    if [ -n "$known" ] && ! "$built" --seed "$known" --until-violation >"$dir/$name.log" 2>&1; then
+      echo "error: seed $known also fails without the bug $name; see $dir/$name.log" >&2
+      return 1
+    fi
     [ -z "$known" ] || MUTANT=$number "$built" --seed "$known" --until-violation >"$dir/$name.log" 2>&1 || status=$?
     [ "$status" != 0 ] || MUTANT=$number "$built" --runs "$seeds" --until-violation >"$dir/$name.log" 2>&1 || status=$?
     if [ "$status" = 1 ]; then
@@ -162,7 +168,7 @@ replace() {
   text=$(cat "$file" && echo .)
   text=${text%.}
   if [[ $text != *"$old"* || $text == *"$old"*"$old"* ]]; then
-    echo "error: $patch does not apply to ${file#*-mutants/}: the lines it replaces have to be there exactly once" >&2
+    echo "error: $patch does not apply to ${file#*-mutants/next/}: the lines it replaces have to be there exactly once" >&2
     return 1
   fi
   printf '%s' "${text/"$old"/"$new"}" >"$file"

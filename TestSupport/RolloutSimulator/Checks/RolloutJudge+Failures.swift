@@ -45,7 +45,10 @@ extension RolloutJudge {
         throw Violation(.failures, "the rollout of \(step.service.id) is paused, and should be rolled back")
       }
     }
-    if after.state == .running, step.isWhole, let missed = failing(step.nextTasks, after, step).first(where: { !after.failedTasks.contains($0) }) {
+    // `judgeFailure` forbids counting a task proven before this step. If it lost its proof, the next step must.
+    let countable = step.nextTasks.filter { task in !step.tasks.contains { $0.id == task.id && $0.provenAt != nil } }
+    let missed = failing(countable, after, step).first { !after.failedTasks.contains($0) }
+    if after.state == .running, step.isWhole, let missed {
       throw Violation(.failures, "\(missed) has failed, and was not counted")
     }
   }

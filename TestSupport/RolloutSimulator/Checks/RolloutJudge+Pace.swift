@@ -5,6 +5,7 @@ extension RolloutJudge {
   func judgePace(_ step: JudgedStep, _ ledger: inout Ledger) throws(Violation) {
     // Blue-green brings all slots at once, beside those that serve.
     guard step.next.isRolling, let rollout = step.next.rollout, !rollout.isBlueGreen else { return }
+    try judgeTurns(step)
     let begun = step.slots.filter { begins($0.key, $0.slot, step, ledger) }
     ledger.begun.formUnion(begun.map(\.key))
     guard let first = begun.first else { return }
@@ -23,6 +24,28 @@ extension RolloutJudge {
     let proofs = step.nextTasks.filter { $0.desiredState == .running && $0.revision == rollout.to }.compactMap(\.provenAt)
     if step.slotsLeft == 0, policy.delay > .zero, let last = proofs.max(), last >= rollout.startedAt, last + policy.delay > step.time {
       throw Violation(.pace, "\(name) begins \(step.time - last) after the last one, and the delay is \(policy.delay)")
+    }
+  }
+
+  /// No serving task is stopped while a slot that serves no requests waits, because replacing that one costs nothing.
+  private func judgeTurns(_ step: JudgedStep) throws(Violation) {
+    let revision = step.next.revision
+    let stopped = step.slots.first { _, slot in
+      let replaced = slot.after.filter { $0.supersededBy == revision }.map(\.id)
+      return !slot.before.contains { $0.revision == revision }
+        && slot.before.contains { step.serves($0) && !step.isForfeit($0) && replaced.contains($0.id) }
+    }
+    guard step.isWhole, let stopped else { return }
+    for (key, slot) in step.slots where !step.isGone(key, slot) {
+      let wanted = slot.before.filter { $0.desiredState == .running }
+      guard let idle = wanted.first(where: { $0.status.state == .running && !step.isForfeit($0) }) else { continue }
+      // A turn begins with a new task, with the download of its image, or with the stop of the old task.
+      let hasHadTurn = (slot.before + slot.after).contains {
+        [$0.revision, $0.nextImage?.revision, $0.supersededBy].contains(revision)
+      }
+      if hasHadTurn || wanted.contains(where: step.serves) { continue }
+      throw Violation(
+        .pace, "slot \(stopped.key.number) serves, and stops before \(idle.displayName) (\(idle.id)), which does not")
     }
   }
 

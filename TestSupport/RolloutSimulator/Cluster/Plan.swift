@@ -55,6 +55,9 @@ package struct Plan: Sendable {
   var usesLimits: Bool
   /// What keeps the replicated service's slots on their nodes.
   var pinning: Pinning?
+  /// The first tasks keep losing readiness, and users replace each staged blue-green update with a rolling one. Random
+  /// choices almost never reach that state.
+  var abandonsBlueGreen = false
 
   init(random: inout SimulationRandom) {
     nodes = random.int(in: 2...4)
@@ -85,10 +88,16 @@ package struct Plan: Sendable {
     behaviours[0].fault = nil
     // Of a copy, so that it changes no other choice of the seed.
     var copy = random
-    guard !usesConstraints, !usesLimits, copy.chance(25) else { return }
-    pinning = copy.pick(Pinning.allCases)
-    // The slots of a removed node wait for a person.
-    troubles.removeAll { $0 == .replaceNode }
+    guard !usesConstraints, !usesLimits else { return }
+    if copy.chance(25) {
+      pinning = copy.pick(Pinning.allCases)
+      // The slots of a removed node wait for a person.
+      troubles.removeAll { $0 == .replaceNode }
+    } else if usesReadiness, copy.chance(20) {
+      abandonsBlueGreen = true
+      replicas = 5
+      for index in behaviours.indices { behaviours[index].fault = index == 0 ? .losesReadiness : nil }
+    }
   }
 
   func behaviour(of task: ClusterTask) -> Behaviour {

@@ -20,7 +20,7 @@ extension RolloutSimulation {
     case .sharedVolume: task.container.mounts = [Mount(kind: .volume, source: "data", target: "/data")]
     case nil: break
     }
-    if plan.usesReadiness, random.chance(70) {
+    if plan.abandonsBlueGreen ? number == 0 : plan.usesReadiness && random.chance(70) {
       task.readiness = HealthCheck(.tcp(port: 80))
       task.readiness?.startPeriod = random.pick([.zero, .zero, .seconds(8)]) ?? .zero
     }
@@ -44,7 +44,7 @@ extension RolloutSimulation {
     policy.failureAction = random.pick(isRollback ? [.pause, .proceed] : [.pause, .rollback, .rollback, .proceed]) ?? .pause
     policy.maxFailureRatio = random.pick([0, 0, 0.3, 0.5]) ?? 0
     guard !isRollback else { return policy }
-    switch random.int(in: 0..<10) {
+    switch plan.abandonsBlueGreen ? 2 : random.int(in: 0..<10) {
     case 0, 1: policy.strategy = .canary(weights: random.pick([[10], [25, 50], [50], [99]]) ?? [50])
     // Two sets of tasks may never have room where there is a limit.
     case 2 where !plan.usesLimits, 3 where !plan.usesLimits:
@@ -69,6 +69,13 @@ extension RolloutSimulation {
   }
 
   private func act(on service: inout ClusterService) -> Happening {
+    if plan.abandonsBlueGreen, service.rollout?.state == .staged {
+      // With the old image and stop-first, a task stops in the very step that retires the blue-green tasks.
+      service.spec.update = UpdatePolicy()
+      service.spec.update.order = .stopFirst
+      service.update(to: template(0, service.spec.mode), force: true, at: time)
+      return .forcedUpdate
+    }
     switch random.int(in: 0..<20) {
     case 0...6:
       service.update(to: template(random.int(in: 0..<plan.behaviours.count), service.spec.mode), at: time)
