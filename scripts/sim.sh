@@ -168,7 +168,7 @@ replace() {
   text=$(cat "$file" && echo .)
   text=${text%.}
   if [[ $text != *"$old"* || $text == *"$old"*"$old"* ]]; then
-    echo "error: $patch does not apply to ${file#*-mutants/next/}: the lines it replaces have to be there exactly once" >&2
+    echo "error: $patch does not apply to ${file#*-mutants/next/}: its old lines must be there exactly once" >&2
     return 1
   fi
   printf '%s' "${text/"$old"/"$new"}" >"$file"
