@@ -196,7 +196,7 @@ let package = Package(
       "ManagerAPI",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "Manager", "OCI",
-        "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto",
+        "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
     library(

@@ -169,7 +169,10 @@ package struct APIServer: Service {
           channel.eventLoop.makeCompletedFuture { firstPort?.serve(through: channel) }
         }
         config.channelDebuggingCallbacks.onAcceptTCPConnection = { channel in
-          channel.eventLoop.makeCompletedFuture { try prepare(channel) }
+          channel.eventLoop.makeCompletedFuture {
+            try channel.pipeline.syncOperations.addHandler(ControlFrameFlush(), position: .first)
+            try prepare(channel)
+          }
         }
       }, eventLoopGroup: loop)
   }
