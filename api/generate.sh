@@ -17,6 +17,7 @@ generate() {
     --grpc-swift-2_out="$out" \
     --grpc-swift-2_opt="Visibility=Package,UseAccessLevelOnImports=true,FileNaming=PathToUnderscores,Client=true,Server=$server" \
     "$@"
+  find "$out" -name '*.grpc.swift' -exec grep -q 'This file contained no services' {} \; -delete
   # Left alone where nothing changed: what is newer than a build is built again.
   if diff -r "$final" "$out" >/dev/null 2>&1; then
     rm -rf "$out"
@@ -27,7 +28,8 @@ generate() {
   chmod 755 "$final"
 }
 
-generate Sources/WarrenProto/Generated true warren.proto worker.proto
+mapfile -t warren < <(cd api/proto && grep -l '^package warren.v1;' -- *.proto)
+generate Sources/WarrenProto/Generated true "${warren[@]}"
 mapfile -t containerd < <(cd api/proto && find containerd -name '*.proto' | sort)
 generate Sources/Containerd/Generated false "${containerd[@]}"
 generate Sources/RaftTransport/Generated false raft_transport.proto

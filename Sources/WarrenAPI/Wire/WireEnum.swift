@@ -1,7 +1,7 @@
 import ClusterModel
 import SwiftProtobuf
 
-// The model's enums have the numbers of their counterparts in warren.proto, so one conversion serves them all.
+// The model's enums have the numbers of their counterparts in api/proto, so one conversion serves them all.
 
 extension SwiftProtobuf.Enum where RawValue == Int {
   init(_ value: some RawRepresentable<UInt8>) {
@@ -13,7 +13,7 @@ extension SwiftProtobuf.Enum where RawValue == Int {
 extension RawRepresentable where RawValue == UInt8 {
   /// - Parameters:
   ///   - fallback: what "not given" (0) means; nil when the value must be given.
-  ///   - field: the field's path for the message, as in warren.proto: `TaskSpec.network`.
+  ///   - field: the field's path for the message, as in api/proto: `TaskSpec.network`.
   /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and would overwrite
   ///   the newer value when the object is stored again.
   init(wire: some SwiftProtobuf.Enum, default fallback: Self?, field: String) throws(WarrenError) {

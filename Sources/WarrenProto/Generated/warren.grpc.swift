@@ -1,4 +1,4 @@
-/// The Warren API, and the form in which the cluster's state is logged and snapshotted.
+/// The Warren API. Its messages are in a file for each area; the same messages are the cluster's stored state.
 ///
 /// Compatibility: fields are only added, numbers are never reused, unknown fields are preserved by every
 /// component that stores or forwards a message. Zero values of enums mean "not given".
