@@ -32,7 +32,7 @@ struct BackupCoverage {
     let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
     let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
     entries = volumes.sorted { $0.backupName < $1.backupName }.map { Self.entry(of: $0, uses[$0.id] ?? []) }
-    joinGroups(uses)
+    assignGroups(in: view)
   }
 
   func covered(by destination: BackupDestination) -> [Entry] {
@@ -84,27 +84,28 @@ struct BackupCoverage {
 
   private static func exclusion(of volume: ClusterVolume, _ policy: BackupPolicy?) -> String? {
     if policy?.method == .off { return "it has opted out" }
-    if volume.superseded != nil, policy == nil { return "it was superseded by a failover" }
+    if volume.kind == .superseded, policy == nil { return "it was superseded by a failover" }
     if let obstacle = volume.obstacleToBackups { return obstacle }
     if volume.hold == .lost || volume.nodeID == nil { return "its data is on no node" }
-    guard volume.isPath, volume.origin == nil, policy == nil else { return nil }
+    guard volume.kind == .absolutePath, policy == nil else { return nil }
     return "it is an absolute path; cover it with 'warren volume update \(volume.backupName) --backup'"
   }
 
-  /// What one service writes to on one node is one group. Groups that share a volume are joined.
-  private mutating func joinGroups(_ uses: [VolumeID: [Use]]) {
-    var first: [String: Int] = [:]
+  /// A group is named after its first member.
+  private mutating func assignGroups(in view: StoreView) {
+    var records = Dictionary(uniqueKeysWithValues: view.volumes.map { ($0.id, $0) })
+    // The stored policy may lag behind the services.
+    for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
+    lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes.map(\.id))
+    var groups: [VolumeID: String] = [:]
     for index in entries.indices where entries[index].exclusion == nil && entries[index].item.policy.method == .copy {
       let volume = entries[index].item.volume
-      // The volumes of a stack that is down stay together, apart from those that a service of that name has now.
-      let writers = uses[volume.id]?.filter(\.writes).map(\.service) ?? volume.lastUsers.map { "former/\($0.service)" }
-      for writer in writers {
-        let key = "\(volume.nodeID ?? "")/\(writer)"
-        first[key] = first[key] ?? index
-        let old = entries[index].item.group
-        let new = entries[first[key] ?? index].item.group
-        if old == new { continue }
-        for member in 0...index where entries[member].item.group == old { entries[member].item.group = new }
+      if let group = groups[volume.id] {
+        entries[index].item.group = group
+        continue
+      }
+      for member in graph.sameMoment(as: [volume]).records where member.nodeID == volume.nodeID {
+        groups[member.id] = volume.id.rawValue
       }
     }
   }

@@ -144,7 +144,7 @@ extension DataPlan {
       try transaction.put(service)
       // Its other paths there would hold it on that node.
       for var other in transaction.view.volumes where other.isPath && other.nodeID == record.nodeID {
-        guard other.origin == nil, service.spec.mode != .global else { continue }
+        guard other.kind == .absolutePath, service.spec.mode != .global else { continue }
         other.removeUser(service.spec.name)
         try transaction.put(other)
       }

@@ -50,7 +50,7 @@ struct DataReport {
     for service in services where service.revision != base.service(service.id)?.revision {
       guard let rollout = service.rollout, service.isRolling, rollout.isBlueGreen, rollout.kind == .update,
         service.spec.update.order == nil,
-        let data = after.first(where: { $0.service == service.spec.name && $0.record.owner != nil })
+        let data = after.first(where: { $0.service == service.spec.name && $0.record.kind == .anonymous })
       else { continue }
       throw WarrenError(
         .failedPrecondition,
@@ -139,7 +139,7 @@ struct DataReport {
       let isEmpty = record.isPath && survey.state(of: record.path, on: record.nodeID) == .empty
       return record.finding(.dataKept, "\(start), \(isEmpty ? "which is empty" : "with its data")")
     }
-    let waits = record.owner == nil || survey.lacks(record)
+    let waits = record.kind != .anonymous || survey.lacks(record)
     let text = "\(start), \(problem); its task \(waits ? "waits" : "may start without it")"
     guard isExcluded else {
       guard waits, record.nodeID.flatMap(view.node)?.state != .ready else { return record.finding(.dataMissing, text) }
@@ -185,7 +185,7 @@ struct DataReport {
     let created = services.filter { base.service($0.id) == nil }.map(\.spec.name)
     let isOfCreated = { (record: ClusterVolume) in created.contains { record.hasUser($0) } }
     var candidates = before.map { (record: $0.record, mount: Optional($0.mountText)) }
-    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.owner != nil || isOfCreated($0)) }.map {
+    candidates += dormant().filter { isAnyNew || isAnyCreated && ($0.kind == .anonymous || isOfCreated($0)) }.map {
       ($0, nil)
     }
     var seen: Set<VolumeID> = []

@@ -19,31 +19,26 @@ struct MountedData {
 /// Resolves the mounts of services by their current templates, as the scheduler will.
 struct MountResolver {
   private let view: StoreView
-  private let paths: PathRecords
-  private var anonymous: [String: [ClusterVolume]] = [:]
+  private let mounts: MountRecords
 
   init(_ view: StoreView) {
     self.view = view
-    paths = PathRecords(view.volumes)
-    for volume in view.volumes.sorted(by: { $0.name < $1.name }) {
-      guard let owner = volume.owner, owner.isCurrent else { continue }
-      anonymous[owner.serviceName.lowercased(), default: []].append(volume)
-    }
+    mounts = MountRecords(Array(view.volumes), nodes: view.nodes.map(\.id))
   }
 
   /// Each record once for a target. A service without replicas counts as having one.
   func data(of service: ClusterService) -> [MountedData] {
     let spec = service.spec
-    let slots = spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0
+    let slots = service.dataSlots
     var found: [MountedData] = []
     for mount in spec.task.container.mounts {
       var seen: Set<String> = []
-      for record in slots.flatMap({ records(of: mount, slot: $0, service) }) {
+      for record in slots.flatMap({ mounts.records(of: mount, slot: $0, service) }) {
         guard seen.insert("\(record.id)/\(record.name)").inserted else { continue }
         found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
       }
     }
-    for volume in anonymous[spec.name.lowercased()] ?? [] {
+    for volume in mounts.anonymousVolumes(of: service) {
       guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
         continue
       }
@@ -59,13 +54,13 @@ struct MountResolver {
   /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.
   func unplacedWrites(of service: ClusterService) -> [MountedData] {
     let spec = service.spec
-    let slots = spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0
+    let slots = service.dataSlots
     return spec.task.container.mounts.filter { !$0.readOnly }.flatMap { mount -> [MountedData] in
       let volume = mount.kind == .volume ? view.volume(named: mount.source) : nil
       guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
       let isPlaced = slots.allSatisfy { slot in
         slot > 0 && (mount.createsSource || volume != nil)
-          && records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
+          && mounts.records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
       }
       if isPlaced { return [] }
       let nodes = view.nodes.filter { $0.roles.contains(.worker) && spec.allows($0.id, in: view) }
@@ -79,8 +74,8 @@ struct MountResolver {
   func home(of service: ClusterService, slot: Int) -> VolumeHome {
     guard slot > 0 else { return .anywhere }
     let task = service.spec.task
-    let volumes = task.namedVolumes.flatMap { records(of: $0, slot: slot, service) }
-    let anchors = paths.anchors(of: service.spec.name, slot: slot, task)
+    let volumes = task.namedVolumes.flatMap { mounts.records(of: $0, slot: slot, service) }
+    let anchors = mounts.paths.anchors(of: service.spec.name, slot: slot, task)
     return VolumeHome(of: task, volumes: volumes, paths: anchors, pin: service.pins[slot])
   }
 
@@ -99,17 +94,14 @@ struct MountResolver {
 
   /// Where the slot has anonymous volumes.
   func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
-    anonymous[service.spec.name.lowercased()]?.first { $0.owner?.slot == slot }?.nodeID
+    mounts.anonymousVolumes(of: service).first { $0.owner?.slot == slot }?.nodeID
   }
 
-  func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
-    if let path = mount.dataPath { return paths.claims(of: service.spec.name, slot: slot, on: path) }
-    let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
-    guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }
-    let further = slot > 0 ? [] : view.nodes.map(\.id).sorted().compactMap { view.volume(named: "\(name)@\($0)") }
-    let first = view.volume(named: name) ?? ClusterVolume(id: "", name: name)
-    // A node mounts its own, also if the first has been moved there.
-    return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
+}
+
+extension DataGraph {
+  init(_ view: StoreView) {
+    self.init(services: view.services, records: Array(view.volumes), nodes: view.nodes.map(\.id))
   }
 }
 

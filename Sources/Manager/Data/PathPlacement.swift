@@ -219,7 +219,9 @@ struct PathPlacement {
     if let home { return home }
     let known = knownNodes(of: path, for: claimant, in: view)
     if let first = known.first { return known.first { $0 == pin } ?? first }
-    let companions = Self.companions(of: service, among: services)
+    // Without records, because the claims of this deploy are not all made yet.
+    let group = DataGraph(services: services, records: [], nodes: []).sameNode(slot: (service.id, 1))
+    let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
     if let tied = companions.lazy.compactMap({ resolver.home(of: $0, slot: 1).node }).first(where: {
       service.spec.allows($0, in: view) && !plan.abandoned.contains($0)
     }) {
@@ -327,27 +329,6 @@ struct PathPlacement {
     if reasons.isEmpty { return findings }
     let text = "\(spec.name) gets \(record.placeText), but \(reasons.prefix(5).joined(separator: ", and ")); \(advice)"
     return findings + [record.finding(.dataLeftBehind, text)]
-  }
-
-  /// The services that have to be on one node with this one, and itself.
-  private static func companions(of service: ClusterService, among services: [ClusterService]) -> [ClusterService] {
-    func areTied(_ left: ClusterService, _ right: ClusterService) -> Bool {
-      let paths = right.spec.task.container.mounts.compactMap(\.dataPath)
-      return left.spec.task.writtenPaths.contains { path in paths.contains { $0.overlaps(path: path) } }
-        || left.spec.task.networkOf.lowercased() == right.spec.name.lowercased()
-        || !Set(left.volumeNames(ofSlot: 1)).isDisjoint(with: right.volumeNames(ofSlot: 1))
-    }
-    var group = [service]
-    var rest = services.filter { $0.id != service.id }
-    var index = 0
-    while index < group.count {
-      let member = group[index]
-      let isTied = { (other: ClusterService) in areTied(member, other) || areTied(other, member) }
-      group += rest.filter(isTied)
-      rest.removeAll(where: isTied)
-      index += 1
-    }
-    return group
   }
 
   private func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {

@@ -127,7 +127,7 @@ struct RecordRepair {
   /// A failover after the store's state has made volumes of the relative paths of this node.
   private func followFailover(of path: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     let view = transaction.view
-    guard path.origin != nil, let source = path.nodeID, view.cluster?.restoration != nil || occasion == .restore
+    guard path.kind == .relativePath, let source = path.nodeID, view.cluster?.restoration != nil || occasion == .restore
     else { return [] }
     let strays = survey.strays(in: view) { $0.labels[RelativePaths.promotedLabel] != nil }
     let paths = strays.isEmpty ? [] : view.volumes.filter { $0.isPath && $0.nodeID == source }

@@ -25,7 +25,7 @@ extension Deploy.Service {
   mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
     let constraints = spec.task.placement.constraints
     let former = view.volumes.filter { record in
-      record.labels[RelativePaths.formerLabel] != nil && record.origin == nil
+      record.labels[RelativePaths.formerLabel] != nil && record.kind == .absolutePath
         && record.lastUsers.contains { $0.stack == stack }
         && constraints.contains(RelativePaths.constraint + (record.nodeID?.rawValue ?? ""))
     }
@@ -38,7 +38,7 @@ extension Deploy.Service {
       let origin = ClusterVolume.Origin(project: stack, path: relative + path.dropFirst(record.path.count))
       relativeMounts.append(RelativeMount(target: mount.target, origin: origin))
       let isStillHeld = spec.task.container.mounts.compactMap(\.dataPath).contains { other in
-        view.volumes.contains { $0.origin != nil && $0.nodeID == node && $0.isPath && other.isWithin($0.path) }
+        view.volumes.contains { $0.kind == .relativePath && $0.nodeID == node && other.isWithin($0.path) }
       }
       if !isStillHeld { spec.task.placement.constraints.removeAll { $0 == RelativePaths.constraint + node.rawValue } }
     }

@@ -47,7 +47,7 @@ struct RelativePathLookup {
       let isMounted = mounted == (record.isPath ? record.path : record.name) && record.hasUser(use.spec.name)
       guard let origin = record.origin, origin.project == use.origin.project else {
         // `apply` of 0.2.0 stored no project.
-        return isMounted && record.origin == nil && record.isPath && isHeld && record.path.ends(with: tail)
+        return isMounted && record.kind == .absolutePath && isHeld && record.path.ends(with: tail)
       }
       let isOutside = [origin.path, use.origin.path].contains { $0.hasPrefix("..") || $0.hasPrefix("~") }
       let isSameDirectory = record.path == use.source && record.nodeID == localNode

@@ -16,7 +16,7 @@ struct PathConversion {
   func apply(in transaction: inout StoreTransaction, now: Timestamp) throws {
     if paths.isEmpty { return }
     let inside = transaction.view.volumes.filter { record in
-      record.isPath && record.superseded == nil && paths.contains { record.isInside($0.old) }
+      record.isPath && record.kind != .superseded && paths.contains { record.isInside($0.old) }
     }
     // A global service goes on reading what each node has.
     let users = Set(inside.flatMap(\.lastUsers).map(\.service)).filter {
@@ -37,7 +37,7 @@ struct PathConversion {
 
   private func rewriteTemplates(of users: Set<String>, in transaction: inout StoreTransaction) throws {
     let view = transaction.view
-    let staying = view.volumes.filter { $0.isPath && $0.origin != nil && $0.nodeID == source }.map(\.path)
+    let staying = view.volumes.filter { $0.kind == .relativePath && $0.nodeID == source }.map(\.path)
     let constraint = RelativePaths.constraint + source.rawValue
     func convert(_ task: inout TaskSpec, of service: String) {
       // On another node the same path is other data.

@@ -51,7 +51,7 @@ package struct MachineLoss: Sendable {
   package func excludedServices(in view: StoreView) -> [String] {
     guard !keepsWorkers, node.roles.contains(.worker) else { return [] }
     let own = view.node(node.id) ?? node
-    let relative = view.volumes.filter { $0.isPath && $0.origin != nil }
+    let relative = view.volumes.filter { $0.kind == .relativePath }
     return view.services.compactMap { service in
       let following = relative.filter { $0.lastUsers.contains { $0.service == service.spec.name } }
         .map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
@@ -63,7 +63,7 @@ package struct MachineLoss: Sendable {
   }
 
   private func markLost(_ record: ClusterVolume, in view: inout StoreView) {
-    let isGivenUp = record.owner?.isCurrent == false || record.disposal != nil || record.superseded != nil
+    let isGivenUp = record.isRetired
     if isGivenUp { return view.remove(record) }
     var record = record
     record.transfer = nil

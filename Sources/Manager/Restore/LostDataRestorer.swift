@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 
 /// Restores all lost data, service by service, so that one which cannot be restored holds up no other.
 struct LostDataRestorer {
@@ -22,7 +23,7 @@ struct LostDataRestorer {
     let listing = try await listing()
     while let first = try remaining().first {
       let remaining = Set(try remaining().map(\.id))
-      let group = DataTies(view).placed(with: [first]).filter { remaining.contains($0.id) }
+      let group = DataGraph(view).sameNode(as: [first]).records.filter { remaining.contains($0.id) }
       let findings = try await restore(group, from: listing)
       try await context.update { transaction in
         try transaction.abandonAttempt(of: id)
@@ -52,10 +53,10 @@ struct LostDataRestorer {
 
   /// A path that services only read, such as `/etc/ssl/certs`, is not missing if the new machine has it.
   private func acceptReadPaths() async throws {
-    let ties = DataTies(view)
+    let graph = DataGraph(view)
     let read = try remaining().filter { record in
-      record.isPath && !ties.services(using: [record]).isEmpty
-        && !ties.written(with: [record]).contains(where: ties.isWritten)
+      record.isPath && !graph.services(using: [record]).isEmpty
+        && !graph.sameMoment(as: [record]).records.contains(where: graph.isWritten)
     }
     if read.isEmpty { return }
     let survey = await context.nodes.survey(paths: read.map(\.path), in: view, clock: context.clock)
@@ -98,7 +99,7 @@ struct LostDataRestorer {
     do {
       let view = view
       let choice = SnapshotChoice(listing.snapshots, for: restorer.request, in: view)
-      let plan = try RestorePlan(group, for: restorer.request, choice, DataTies(view), in: view)
+      let plan = try RestorePlan(group, for: restorer.request, choice, DataGraph(view), in: view)
       for node in Set(plan.choices.values) { try await context.awaitReturn(of: node, for: id) }
       if !plan.items.isEmpty { try await restorer.carryOut(plan, from: listing) }
       return plan.warnings

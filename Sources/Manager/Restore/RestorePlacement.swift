@@ -1,15 +1,16 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 
 /// Chooses the node for data that was on one node. Pure.
 struct RestorePlacement {
   let request: RestoreRequest
-  let ties: DataTies
+  let graph: DataGraph
   let view: StoreView
 
   /// Its own node if that is up; else that of its services' other data; else `home`; else the emptiest that fits.
   func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError) -> NodeID {
-    let tied = ties.placed(with: records)
+    let tied = graph.sameNode(as: records).records
     let given = confirmed ?? request.node ?? (records + tied).compactMap(\.nodeID).first(where: view.isReady)
     let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id).sorted()
     let candidates = given.map { [$0] } ?? workers
@@ -29,7 +30,7 @@ struct RestorePlacement {
   /// - Throws: when its node is up, so that the restore would split a service that can run.
   func stranded(by records: [ClusterVolume], on node: NodeID) throws(WarrenError) -> [ClusterVolume] {
     let left = Set(records.compactMap(\.nodeID)).subtracting([node])
-    let others = ties.placed(with: records).filter { other in
+    let others = graph.sameNode(as: records).records.filter { other in
       other.nodeID.map(left.contains) == true && !records.contains { $0.id == other.id || other.isInside($0) }
     }
     guard let live = others.first(where: { view.isReady($0.nodeID) && $0.hold == nil }) else { return others }
@@ -46,8 +47,8 @@ struct RestorePlacement {
     if arriving.isEmpty, view.isReady(id) { return nil }
     if let obstacle = node.obstacleToVolumes { return obstacle }
     // A deploy has added these for the relative paths, and they follow the data.
-    let own = tied.filter { $0.isPath && $0.origin != nil }.map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
-    for spec in ties.services(using: tied).map(\.spec) {
+    let own = tied.filter { $0.kind == .relativePath }.map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
+    for spec in graph.services(using: tied).map(\.spec) {
       if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
         return "the global service \(spec.name) mounts it only on node \(other) (--as NEW gives a copy)"
       }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 import WarrenAPI
 
 /// Which snapshots replace which data, and on which nodes. Pure.
@@ -26,17 +27,17 @@ package struct RestorePlan: Sendable {
   /// - Throws: when nothing can be restored, or not all of it on suitable nodes.
   package init(_ request: RestoreRequest, from listing: RestoreSources.Listing, in view: StoreView) throws {
     let choice = SnapshotChoice(listing.snapshots, for: request, in: view)
-    let ties = DataTies(view)
+    let graph = DataGraph(view)
     var records = try Self.records(for: request, choice, in: view)
     if request.scope == .volume, request.newName.isEmpty, !request.isAlone {
       let isLeaving = records.contains { $0.nodeID != nil && !view.isReady($0.nodeID) }
       let isLost = records.contains { $0.hold == .lost }
       // While its stack is down, only the snapshot tells what belongs together.
-      if let record = records.first, !ties.isWritten(record) {
-        records += choice.records(savedWith: record).filter { !ties.isWritten($0) }
+      if let record = records.first, !graph.isWritten(record) {
+        records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
       }
       // The rest of a service has been restored or released already, if only this is still lost.
-      records = (isLeaving ? ties.placed(with: records) : ties.written(with: records)).filter {
+      records = (isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records).filter {
         !isLost || $0.hold == .lost
       }
     }
@@ -46,7 +47,7 @@ package struct RestorePlan: Sendable {
       ($0.backup ?? $0.inheritedBackup)?.method == .off && $0.id != named?.id && $0.hold == nil
         && view.isReady($0.nodeID)
     }
-    try self.init(records, for: request, choice, ties, in: view)
+    try self.init(records, for: request, choice, graph, in: view)
     let skipped = warnings.first { $0.kind == .dataMissing && (items.isEmpty || $0.object.name == named?.name) }
     if items.isEmpty || skipped != nil {
       let reason =
@@ -73,11 +74,11 @@ package struct RestorePlan: Sendable {
   }
 
   init(
-    _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice, _ ties: DataTies,
+    _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice, _ graph: DataGraph,
     in view: StoreView
   ) throws {
     let chosen = choice.snapshots(of: records)
-    let placement = RestorePlacement(request: request, ties: ties, view: view)
+    let placement = RestorePlacement(request: request, graph: graph, view: view)
     if !request.newName.isEmpty, let snapshot = chosen.values.first {
       guard view.volume(named: request.newName) == nil else {
         throw WarrenError(.alreadyExists, "volume \(request.newName) exists already; choose another name for --as")
@@ -109,7 +110,7 @@ package struct RestorePlan: Sendable {
       items += group.compactMap { record in chosen[record.id].map { Item(record: record, snapshot: $0, node: node) } }
     }
     items.sort { $0.record.backupName < $1.record.backupName }
-    warnings += items.flatMap { doubts(about: $0, choice, ties, in: view) }
+    warnings += items.flatMap { doubts(about: $0, choice, graph, in: view) }
   }
 
   package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
@@ -148,12 +149,12 @@ package struct RestorePlan: Sendable {
     return "the cluster has no directory for \(record.backupName); \(asNew)"
   }
 
-  private func doubts(about item: Item, _ choice: SnapshotChoice, _ ties: DataTies, in view: StoreView) -> [Finding] {
+  private func doubts(about item: Item, _ choice: SnapshotChoice, _ graph: DataGraph, in view: StoreView) -> [Finding] {
     let record = item.record
     var texts = choice.alternatives(to: item.snapshot, of: record)
     if !view.hasMade(item.snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
     if item.snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
-    let tied = Set(ties.written(with: [record]).map(\.id))
+    let tied = Set(graph.sameMoment(as: [record]).records.map(\.id))
     let later = items.first {
       tied.contains($0.record.id) && $0.snapshot.kind == .copy && $0.snapshot.time > item.snapshot.time
     }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 
 /// The transactions of a restore.
 extension StoreTransaction {
@@ -80,13 +81,13 @@ extension StoreTransaction {
 
   /// Lets the users of a lost path start with whatever a node has there, or with an empty directory.
   mutating func releaseLost(path record: ClusterVolume, now: Timestamp) throws -> Finding {
-    let ties = DataTies(view)
+    let graph = DataGraph(view)
     // A global service has its own on each of the other nodes.
-    if !view.isReady(record.nodeID), ties.services(using: [record]).allSatisfy({ $0.spec.mode == .global }) {
+    if !view.isReady(record.nodeID), graph.services(using: [record]).allSatisfy({ $0.spec.mode == .global }) {
       try remove(record)
       return record.finding(.dataLeftBehind, "the data of \(record.placeText) is given up")
     }
-    let placement = RestorePlacement(request: RestoreRequest(.lost), ties: ties, view: view)
+    let placement = RestorePlacement(request: RestoreRequest(.lost), graph: graph, view: view)
     let node = try placement.node(for: [record], from: record.nodeID)
     try settle(path: record, on: node, hasData: false, now: now)
     let text = "the data of \(record.placeText) is given up; its users start with what node \(node) has in that path"
@@ -98,7 +99,7 @@ extension StoreTransaction {
     path outer: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp
   ) throws {
     for var record in view.volumes where record.isInside(outer) {
-      try moveUsers(of: record, to: node, isRelative: outer.origin != nil, now: now)
+      try moveUsers(of: record, to: node, isRelative: outer.kind == .relativePath, now: now)
       record.nodeID = node
       record.hold = nil
       record.transfer = nil

@@ -1,6 +1,7 @@
 package import ClusterModel
 import ClusterStore
 import Logging
+import Orchestration
 
 /// Gets a service's image onto a node that has no task of it.
 package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throws -> Void
@@ -77,11 +78,11 @@ struct StandbyLoops: Sendable {
     var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
     await repeating {
       let view = store.view
-      let ties = StandbyTies(view)
+      let graph = DataGraph(view)
       checked = checked.filter { $0.value.since.elapsed < Self.imageInterval }
       for group in view.standbyGroups where group.move == nil {
         guard let node = group.standbyNode, nodes.isConnected(node) else { continue }
-        let services = StandbyPlacement(view.volumes(of: group), ties: ties).services
+        let services = StandbyPlacement(view.volumes(of: group), graph: graph, in: view).services
         let inputs =
           services.map { "\(node) \($0.spec.task.container.image(pinnedTo: $0.imageDigests[$0.revision] ?? ""))" }
           + view.images.map { "\($0.meta.version)" }.sorted()

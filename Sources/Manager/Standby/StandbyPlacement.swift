@@ -6,20 +6,27 @@ import Orchestration
 struct StandbyPlacement {
   /// Sorted by name. Some may have no data yet.
   let records: [ClusterVolume]
-  let users: [StandbyTies.User]
+  let users: [DataGraph.User]
   /// Each once.
   let services: [ClusterService]
   private let view: StoreView
 
-  init(_ records: [ClusterVolume], in view: StoreView) { self.init(records, ties: StandbyTies(view)) }
+  private let graph: DataGraph
 
-  init(_ start: [ClusterVolume], user: StandbyTies.User? = nil, ties: StandbyTies) {
-    let closure = ties.closure(of: start, user: user)
+  /// - Parameter graph: that of the view, if the caller has it.
+  init(_ start: [ClusterVolume], user: DataGraph.User? = nil, graph: DataGraph? = nil, in view: StoreView) {
+    self.view = view
+    let graph = graph ?? DataGraph(view)
+    self.graph = graph
+    let node = start.lazy.compactMap(\.nodeID).first
+    let movable = start.filter { $0.obstacleToStandby == nil }
+    let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
     var seen: Set<ServiceID> = []
-    records = closure.records
-    users = closure.users
-    services = closure.users.map(\.service).filter { seen.insert($0.id).inserted }
-    view = ties.view
+    records = group.records.filter {
+      $0.obstacleToStandby == nil && graph.outermost($0).id == $0.id && (node == nil || $0.nodeID ?? node == node)
+    }
+    users = group.users
+    services = group.users.map(\.service).filter { seen.insert($0.id).inserted }
   }
 
   /// Nil until the data is first used.
@@ -39,7 +46,8 @@ struct StandbyPlacement {
     let paths = Set(records.filter(\.isPath).map(\.id))
     for user in users {
       // A deploy has added this for a relative path, and it follows the data.
-      let own = user.uses.contains { paths.contains($0.record.id) } ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
+      let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
+      let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
       let broken = user.service.spec.task.placement.constraints.first {
         $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
       }
@@ -59,7 +67,8 @@ struct StandbyPlacement {
       guard let port = task.spec.ports.compactMap(ports.conflict).first else { continue }
       return "\(task.serviceName) has host port \(port.hostPort) on node \(node.id)"
     }
-    let needed = (users.map(\.service.spec.task) + others.map(\.spec)).map(\.reservations).reduce(Resources(), +)
+    let active = users.filter { $0.service.dataSlots.contains($0.slot) }
+    let needed = (active.map(\.service.spec.task) + others.map(\.spec)).map(\.reservations).reduce(Resources(), +)
     let total = node.description.resources
     let isShort = [\Resources.memoryBytes, \.nanoCPUs].contains {
       total[keyPath: $0] > 0 && needed[keyPath: $0] > total[keyPath: $0]
@@ -103,7 +112,7 @@ struct StandbyPlacement {
       let spec = user.service.spec
       if spec.mode == .global { return "the global service \(spec.name) has its own data on each node" }
       for mount in spec.task.container.mounts {
-        let used = user.uses.filter { $0.target == mount.target }.map(\.record)
+        let used = user.uses.filter { $0.target == mount.target }.map { graph.outermost($0.record) }
         if used.contains(where: { $0.obstacleToStandby == nil || $0.options.isShared }) { continue }
         if used.first?.options.type == "tmpfs" { continue }
         guard let name = mount.dataPath ?? used.first?.name else { continue }
@@ -181,4 +190,16 @@ extension ClusterNode {
 
 extension StoreView {
   func quorumSurvives(_ id: NodeID) -> Bool { node(id)?.holdsLog != true || !nodes.vitalManagers.contains(id) }
+}
+
+extension ClusterVolume {
+  /// Why this kind of data can have no standby.
+  var obstacleToStandby: String? {
+    switch kind {
+    case .superseded: "it is superseded data; give \(superseded?.volume ?? name) a standby instead"
+    case .mount: "it is a mount whose data Warren does not keep; use a plain volume"
+    case .absolutePath: "it is an absolute path; use a volume or a relative path"
+    default: isRetired ? "no task will mount it again; see: warren volume list" : nil
+    }
+  }
 }

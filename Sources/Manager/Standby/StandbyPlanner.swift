@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 
 /// Keeps the standby groups equal to what the volumes' policies ask for, and chooses their nodes. Pure.
 struct StandbyPlanner {
@@ -27,11 +28,11 @@ struct StandbyPlanner {
         unmatched.append(group)
       }
     }
-    let ties = StandbyTies(view)
+    let graph = DataGraph(view)
     var wanted = view.volumes.filter { $0.standby != nil && $0.hasData }.sorted { $0.name > $1.name }
     while let volume = wanted.popLast() {
       guard let primary = volume.nodeID, !settled.contains(volume.id) else { continue }
-      let placement = StandbyPlacement([view.outermost(volume)], ties: ties)
+      let placement = StandbyPlacement([view.outermost(volume)], graph: graph, in: view)
       let members = placement.records.filter { $0.hasData && $0.nodeID == primary && !settled.contains($0.id) }
       guard !members.isEmpty, let policy = placement.policy ?? volume.standby else { continue }
       settled.formUnion(members.map(\.id))

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 
 /// What a change of services means for standbys. Pure.
 enum StandbyReview {
@@ -8,17 +9,18 @@ enum StandbyReview {
   static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     guard transaction.view.usesStandbys else { return [] }
     try transaction.adoptDeclaredStandbys()
-    let ties = StandbyTies(transaction.view)
-    let before = StandbyTies(transaction.base)
+    let graph = DataGraph(transaction.view)
+    let before = DataGraph(transaction.base)
     var findings: [Finding] = []
     var reviewed: [ServiceID: Set<Int>] = [:]
-    for user in ties.users where ids.contains(user.service.id) {
+    for user in graph.users where ids.contains(user.service.id) {
       try checkDeclarations(of: user, in: transaction)
       if reviewed[user.service.id]?.contains(user.slot) == true { continue }
-      let placement = StandbyPlacement([], user: user, ties: ties)
+      let placement = StandbyPlacement([], user: user, graph: graph, in: transaction.view)
       for other in placement.users { reviewed[other.service.id, default: []].insert(other.slot) }
-      let old = StandbyPlacement(placement.records.compactMap { before.view.volume($0.id) }, user: user, ties: before)
-      for text in try review(placement, after: old, in: ties.view) {
+      let earlier = placement.records.map(\.id).compactMap(transaction.base.volume)
+      let old = StandbyPlacement(earlier, user: user, graph: before, in: transaction.base)
+      for text in try review(placement, after: old, in: transaction.view) {
         if findings.contains(where: { $0.text == text }) { continue }
         findings.append(Finding(.standby, ObjectName(.service, user.service.spec.name), text: text))
       }
@@ -77,11 +79,12 @@ enum StandbyReview {
     return texts + warnings(about: policy, placement, in: view)
   }
 
-  private static func checkDeclarations(of user: StandbyTies.User, in transaction: StoreTransaction) throws {
+  private static func checkDeclarations(of user: DataGraph.User, in transaction: StoreTransaction) throws {
     let spec = user.service.spec
     let known = transaction.base.service(user.service.id)?.spec.standbys
     for (target, policy) in spec.standbys.sorted(by: { $0.key < $1.key }) where known?[target] != policy {
-      var obstacle = user.uses.first { $0.target == target }?.record.obstacleToStandby
+      let record = user.uses.first { $0.target == target }?.record
+      var obstacle = record.map(transaction.view.outermost)?.obstacleToStandby
       if let node = policy.node, transaction.view.node(node) == nil {
         obstacle = "node \(node.rawValue.quoted) does not exist; see: warren node list"
       }

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Orchestration
 import WarrenAPI
 import WarrenProto
 
@@ -23,16 +24,15 @@ struct StandbyStatus {
 
   static func all(in view: StoreView, reports: [StandbyGroupID: ReplicaReport], now: Timestamp) -> [StandbyStatus] {
     if view.standbyGroups.isEmpty { return [] }
-    let ties = StandbyTies(view)
-    return view.standbyGroups.filter { $0.move == nil }.map { Self($0, reports[$0.id], ties, now: now) }
+    let graph = DataGraph(view)
+    return view.standbyGroups.filter { $0.move == nil }.map { Self($0, reports[$0.id], graph, view, now: now) }
   }
 
-  private init(_ group: StandbyGroup, _ report: ReplicaReport?, _ ties: StandbyTies, now: Timestamp) {
-    let view = ties.view
+  private init(_ group: StandbyGroup, _ report: ReplicaReport?, _ graph: DataGraph, _ view: StoreView, now: Timestamp) {
     let volumes = view.volumes(of: group)
     self.group = group
     self.report = report
-    placement = StandbyPlacement(volumes, ties: ties)
+    placement = StandbyPlacement(volumes, graph: graph, in: view)
     replica = report?.replica.flatMap {
       $0.epoch == group.epoch && $0.dataIDs.isSuperset(of: volumes.map(\.dataID)) ? $0 : nil
     }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 import WarrenAPI
 package import WarrenProto
 
@@ -7,10 +8,13 @@ extension StoreTransaction {
   /// Gives each volume what its services declare, if that has changed. Until then `volume update` holds.
   mutating func adoptDeclaredStandbys() throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
-    for user in StandbyTies(view).users {
-      for use in user.uses where use.record.obstacleToStandby == nil {
+    let graph = DataGraph(view)
+    for user in graph.users {
+      for use in user.uses where user.slot > 0 || use.writes {
+        let record = graph.outermost(use.record)
+        guard record.obstacleToStandby == nil else { continue }
         let policy = user.service.spec.standbys[use.target.normalisedPath]
-        declared[use.record.id, default: []] += policy.map { [$0] } ?? []
+        declared[record.id, default: []] += policy.map { [$0] } ?? []
       }
     }
     for (id, policies) in declared {

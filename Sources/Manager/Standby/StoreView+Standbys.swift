@@ -1,12 +1,15 @@
 package import ClusterModel
 import ClusterSecurity
 package import ClusterStore
+import Orchestration
 
 extension StoreView {
   /// The group that keeps this volume's standby; never the temporary one of a move.
   package func standbyGroup(of volume: VolumeID) -> StandbyGroup? {
     standbyGroups.first { $0.move == nil && $0.members[volume] != nil }
   }
+
+  func outermost(_ record: ClusterVolume) -> ClusterVolume { PathRecords(volumes).outermost(record) }
 
   /// Sorted by id.
   package func volumes(of group: StandbyGroup) -> [ClusterVolume] { group.volumeIDs.compactMap(volume) }

@@ -89,9 +89,9 @@ extension StoreTransaction {
   /// - Parameter node: nil lets the next task choose a node, and start with an empty directory.
   package mutating func repoint(_ volume: ClusterVolume, to data: String, on node: NodeID?, now: Timestamp) throws {
     try stopUsers(of: [volume], now: now)
-    for user in VolumeTies(services: view.services, volumes: view.volumes).group(of: [volume.name]).users {
+    for user in DataGraph(view).users where user.uses.contains(where: { $0.record.id == volume.id }) {
       guard var service = view.service(user.service.id), let pin = service.pins[user.slot], pin == volume.nodeID, pin != node,
-        user.names.contains(volume.name.lowercased()), service.spec.task.writableBinds.isEmpty
+        service.spec.task.writableBinds.isEmpty
       else { continue }
       service.pins[user.slot] = node
       try put(service)
@@ -100,7 +100,7 @@ extension StoreTransaction {
     (volume.dataID, volume.nodeID, volume.hasData, volume.transfer) = (data, node, node != nil, nil)
     volume.hold = nil
     // Its slot's next task makes another.
-    if volume.owner != nil, node == nil { try remove(volume) } else { try put(volume) }
+    if volume.kind == .anonymous, node == nil { try remove(volume) } else { try put(volume) }
   }
 
   /// The planner replaces them.

@@ -110,7 +110,7 @@ extension StoreView {
       let advice = "bring them together with 'warren volume move'"
       switch resolver.home(of: service, slot: volume(id)?.owner?.slot ?? 1) {
       case .conflict(let reason): return "\(service.spec.name) waits, because \(reason); \(advice)"
-      case .node(let node, let reason) where volume(id)?.owner != nil && node != volume(id)?.nodeID:
+      case .node(let node, let reason) where volume(id)?.kind == .anonymous && node != volume(id)?.nodeID:
         return "\(service.spec.name) runs without it, because \(reason); \(advice)"
       default: return nil
       }

@@ -15,10 +15,12 @@ package struct VolumeMovePlan: Sendable {
     let remedy = view.failoverAdvice(for: volume)
     if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
     if volume.isPath { try volume.requireOwnData(toBe: "moved") }
-    let group = VolumeTies(services: view.services, volumes: view.volumes).group(of: [volume.name])
+    let group = DataGraph(view).sameNode(as: [volume])
     // A volume on another node is there because it was never used with this one.
-    let tied = group.names.compactMap(view.volume(named:)).filter { $0.nodeID == volume.nodeID }
     let users = view.volumeUsers()
+    let tied = group.records.filter {
+      $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)
+    }
     for member in tied {
       try member.requireOwnData(toBe: "moved")
       try member.requireUnlocked()

@@ -32,6 +32,13 @@ package struct PathRecords {
     }
   }
 
+  /// The outermost relative path that contains this path, whose copy covers it; else the record itself.
+  package func outermost(_ record: ClusterVolume) -> ClusterVolume {
+    guard record.isPath, record.kind != .superseded else { return record }
+    let outer = byPath.values.joined().filter { $0.kind == .relativePath && record.isInside($0) }
+    return outer.min { ($0.path.count, $0.id) < ($1.path.count, $1.id) } ?? record
+  }
+
   package mutating func set(_ record: ClusterVolume) {
     byPath[record.path] = (byPath[record.path] ?? []).filter { $0.id != record.id } + [record]
   }

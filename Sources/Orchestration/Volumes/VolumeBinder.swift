@@ -36,8 +36,8 @@ package struct VolumeBinder {
   private var lockedPaths: [ClusterVolume] = []
   /// In lower case.
   private var pathNames: Set<String> = []
-  /// By the lower-case name of the service whose network they share.
-  private var sidecars: [String: [ClusterService]] = [:]
+  /// The lower-case names of the services whose network another one shares.
+  private var networkOwners: Set<String> = []
   private var nodes = NodeDirectory([])
   private var recordsPaths = false
   private var vitalManagers: Set<NodeID> = []
@@ -45,9 +45,9 @@ package struct VolumeBinder {
   private var isVerifying = false
   /// While it verifies: the images that are known to have no `VOLUME`.
   private var plainImages: Set<String> = []
-  private var ties: VolumeTies?
+  private lazy var graph = makeGraph()
   private var writers: DepartingWriters?
-  private let makeTies: () -> VolumeTies
+  private let makeGraph: () -> DataGraph
   private let makeWriters: () -> DepartingWriters
   private let service: (ServiceID) -> ClusterService?
   private let newID: () -> VolumeID
@@ -61,9 +61,7 @@ package struct VolumeBinder {
     paths = PathRecords(transaction.volumes)
     lockedPaths = transaction.volumes.filter { Self.lock($0) != nil && $0.hostPath != nil }.sorted { $0.id < $1.id }
     pathNames = Set(transaction.volumes.filter(\.isPath).map { $0.name.lowercased() })
-    for service in transaction.services where !service.spec.task.networkOf.isEmpty && !service.deleting {
-      sidecars[service.spec.task.networkOf.lowercased(), default: []].append(service)
-    }
+    networkOwners = Set(transaction.services.map { $0.spec.task.networkOf.lowercased() })
     recordsPaths = (try? FeatureLevel.dataRecords.require(ofManagersAmong: transaction.nodes)) != nil
     nodes = NodeDirectory(transaction.nodes)
     vitalManagers = transaction.nodes.vitalManagers
@@ -72,7 +70,9 @@ package struct VolumeBinder {
     for task in transaction.tasks where isVerifying && task.status.state == .running {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
     }
-    makeTies = { VolumeTies(services: transaction.services, volumes: transaction.volumes) }
+    makeGraph = {
+      DataGraph(services: transaction.services, records: Array(transaction.volumes), nodes: transaction.nodes.map(\.id))
+    }
     makeWriters = { [nodes] in DepartingWriters(transaction.tasks, nodes: nodes, service: transaction.service) }
     service = transaction.service
     self.newID = newID
@@ -80,7 +80,7 @@ package struct VolumeBinder {
 
   /// For a cluster without volumes.
   package init() {
-    makeTies = { VolumeTies(services: [], volumes: []) }
+    makeGraph = { DataGraph(services: [], records: [], nodes: []) }
     makeWriters = { DepartingWriters([], nodes: NodeDirectory([])) { _ in nil } }
     service = { _ in nil }
     newID = { .random() }
@@ -121,8 +121,10 @@ package struct VolumeBinder {
       volume.standby != nil && volume.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true
     }
     demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
-    if demand.home == .anywhere, !names.isEmpty { followTies(of: names, for: task, &demand) }
-    demand.preferred = nodeOfSidecar(of: task) ?? demand.preferred
+    let mayBeTied = named.count { $0.options.isShared } < names.count
+    if demand.home == .anywhere, mayBeTied || networkOwners.contains(task.serviceName.lowercased()) {
+      followGroup(of: task, isRequired: mayBeTied, &demand)
+    }
     let declared = service(task.serviceID)?.spec.standbys ?? [:]
     let standbys = named.compactMap(\.standby) + Array(declared.values)
     demand.avoided = Set(standbys.compactMap(\.node))
@@ -139,31 +141,22 @@ package struct VolumeBinder {
     return paths.overlapping(path).first { $0.lastUsers.contains { $0.stack == spec.stack } }?.nodeID
   }
 
-  /// A task that shares this one's network can only follow it to where its own data is.
-  private func nodeOfSidecar(of task: ClusterTask) -> NodeID? {
-    let records = (sidecars[task.serviceName.lowercased()] ?? []).flatMap { sidecar in
-      paths.anchors(of: sidecar.spec.name, slot: task.slot, sidecar.spec.task)
-        + sidecar.volumeNames(ofSlot: task.slot).compactMap { volumes[$0] }
-    }
-    return records.compactMap(\.nodeID).min()
-  }
-
-  /// The volumes have no node yet. Another service may use one of them together with data that has.
-  private mutating func followTies(of names: [String], for task: ClusterTask, _ demand: inout Demand) {
-    let ties = ties ?? makeTies()
-    self.ties = ties
-    let group = ties.group(of: names)
-    let tied = group.names.compactMap { volumes[$0] }
+  /// The task's own data has no node yet, but that of a service which has to run beside it may have one.
+  private mutating func followGroup(of task: ClusterTask, isRequired: Bool, _ demand: inout Demand) {
+    let group = graph.sameNode(slot: (task.serviceID, task.slot))
+    // By name, because an earlier task of this pass may have created or placed a volume.
+    let names = group.records.map { $0.name.lowercased() } + group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
+    let tied = names.compactMap { volumes[$0] }
     let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
     let pin = anchors.isEmpty ? group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first : nil
-    let home = VolumeHome(volumes: tied.filter { $0.owner == nil } + anchors, pin: pin)
+    let home = VolumeHome(volumes: tied.filter { $0.kind != .anonymous } + anchors, pin: pin)
     if case .node(let node, _) = home {
       // Only its own earlier template ties them, so its new constraints win.
       let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
-      let isFree = isOwn && !task.spec.placement.constraints.isEmpty
+      let isFree = !isRequired || isOwn && !task.spec.placement.constraints.isEmpty
       if isFree { demand.preferred = node } else { demand.home = home }
     }
-    demand.preferred = demand.preferred ?? tied.first { $0.owner != nil }?.nodeID
+    demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
     demand.followers = Array(Set(group.users.map(\.service.spec.task.placement)))
   }
 

@@ -1,0 +1,200 @@
+package import ClusterModel
+
+/// Which data and services belong together, by the services' templates. See docs/design/data.md.
+package struct DataGraph {
+  /// One mount of stored data.
+  package struct Use {
+    package let target: String
+    package let record: ClusterVolume
+    package let writes: Bool
+  }
+
+  /// One slot of a service, or a global service on one node.
+  package struct User {
+    package let service: ClusterService
+    package let slot: Int
+    package let uses: [Use]
+
+    package var displayName: String { "\(service.spec.name).\(slot)" }
+  }
+
+  /// Both lists are sorted by name.
+  package struct Group {
+    package let records: [ClusterVolume]
+    package let users: [User]
+  }
+
+  private enum Vertex: Hashable {
+    case user(Int)
+    case record(VolumeID)
+    /// Data that has no record yet.
+    case newVolume(String)
+    case newPath(String, project: String?)
+    /// The last writer of data that nothing writes to now, as after `compose down`.
+    case formerUser(String, NodeID?)
+  }
+
+  private enum Edge {
+    case writes, reads, contains, sharesNetwork
+  }
+
+  package private(set) var users: [User] = []
+  private var records: [VolumeID: ClusterVolume] = [:]
+  private var written: Set<VolumeID> = []
+  private var edges: [Vertex: [(kind: Edge, to: Vertex)]] = [:]
+  private let mounts: MountRecords
+
+  package init(services: some Sequence<ClusterService>, records all: [ClusterVolume], nodes: [NodeID]) {
+    mounts = MountRecords(all, nodes: nodes)
+    for record in all { records[record.id] = record }
+    let services = services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
+    let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
+    for service in services {
+      addUsers(of: service, isNetworkOwner: networkOwners.contains(service.spec.name.lowercased()))
+    }
+    linkNewPaths()
+    linkNetworks()
+    linkRecords(all)
+  }
+
+  // MARK: Queries
+
+  /// What has to be on one node with these records, or with this slot.
+  ///
+  /// A directory that Warren neither moves nor restores ends a chain, so a monitor that mounts `/home` does not tie
+  /// together every stack below it.
+  package func sameNode(as start: [ClusterVolume] = [], slot: (service: ServiceID, number: Int)? = nil) -> Group {
+    let own = users.indices.filter { users[$0].service.id == slot?.service && users[$0].slot == slot?.number }
+    return closure(of: start, users: own, along: [.writes, .reads, .contains, .sharesNetwork]) { record in
+      record.nodeID == nil || record.hold == .lost || record.backupMethod != .off
+        || ![.absolutePath, .mount].contains(outermost(record).kind)
+    }
+  }
+
+  /// What has to be saved and restored as of one moment with these records. Data that is not saved as a
+  /// point-in-time copy ends a chain.
+  package func sameMoment(as start: [ClusterVolume]) -> Group {
+    closure(of: start, users: [], along: [.writes, .contains]) {
+      $0.backupMethod == .copy || outermost($0).backupMethod == .copy
+    }
+  }
+
+  package func services(using records: [ClusterVolume]) -> [ClusterService] {
+    let ids = Set(records.map(\.id))
+    return users.filter { $0.uses.contains { ids.contains($0.record.id) } }.map(\.service)
+  }
+
+  package func isWritten(_ record: ClusterVolume) -> Bool { written.contains(record.id) }
+
+  package func outermost(_ record: ClusterVolume) -> ClusterVolume { mounts.paths.outermost(record) }
+
+  /// A record that is on another node, or for which `continues` is false, is in the group but leads no further.
+  private func closure(
+    of start: [ClusterVolume], users first: [Int], along kinds: Set<Edge>, continues: (ClusterVolume) -> Bool
+  ) -> Group {
+    let nodes = Set(start.compactMap(\.nodeID))
+    var found = Dictionary(start.map { ($0.id, $0) }) { first, _ in first }
+    var open = start.map { Vertex.record($0.id) } + first.map(Vertex.user)
+    var seen = Set(open)
+    while let vertex = open.popLast() {
+      for edge in edges[vertex] ?? [] where kinds.contains(edge.kind) && seen.insert(edge.to).inserted {
+        if case .record(let id) = edge.to, let record = records[id] {
+          found[id] = record
+          guard nodes.isEmpty || record.nodeID.map(nodes.contains) != false, continues(record) else { continue }
+        }
+        open.append(edge.to)
+      }
+    }
+    let reached = users.indices.filter { seen.contains(.user($0)) }
+    return Group(records: found.values.sorted { $0.backupName < $1.backupName }, users: reached.map { users[$0] })
+  }
+
+  // MARK: Building
+
+  private mutating func link(_ one: Vertex, _ kind: Edge, _ other: Vertex) {
+    edges[one, default: []].append((kind, other))
+    edges[other, default: []].append((kind, one))
+  }
+
+  private mutating func addUsers(of service: ClusterService, isNetworkOwner: Bool) {
+    let task = service.spec.task
+    let anonymous = mounts.anonymousVolumes(of: service).filter { !task.container.covers($0.owner?.target ?? "") }
+    let hasMounts = !anonymous.isEmpty || !task.container.mounts.isEmpty || !service.previousVolumes.isEmpty
+    guard hasMounts || isNetworkOwner || !task.networkOf.isEmpty else { return }
+    // A slot that is scaled away comes back to its anonymous volumes.
+    for slot in Set(service.dataSlots).union(anonymous.compactMap(\.owner?.slot)).sorted() {
+      let own = anonymous.filter { $0.owner?.slot == slot }
+      var current = own.map { Use(target: $0.owner?.target ?? "", record: $0, writes: true) }
+      current += uses(of: task.container.mounts, slot: slot, service)
+      guard slot == 0, !current.isEmpty else {
+        let previous = slot == 0 ? [] : uses(of: service.previousVolumes, slot: slot, service)
+        addUser(service, slot: slot, uses: current, linking: current + previous)
+        continue
+      }
+      for (_, local) in Dictionary(grouping: current, by: { $0.record.nodeID ?? "" }).sorted(by: { $0.key < $1.key }) {
+        // A global service reads whatever its node has, so it need not follow that data.
+        addUser(service, slot: 0, uses: local, linking: local.filter(\.writes))
+      }
+    }
+  }
+
+  private func uses(of list: [Mount], slot: Int, _ service: ClusterService) -> [Use] {
+    list.flatMap { mount in
+      mounts.records(of: mount, slot: slot, service).map {
+        Use(target: mount.target, record: $0, writes: !mount.readOnly)
+      }
+    }
+  }
+
+  private mutating func addUser(_ service: ClusterService, slot: Int, uses: [Use], linking linked: [Use]) {
+    for use in linked where !use.record.options.isShared {
+      let isStored = records[use.record.id] != nil
+      let data: Vertex = isStored ? .record(use.record.id) : .newVolume(use.record.name.lowercased())
+      link(.user(users.count), use.writes ? .writes : .reads, data)
+      if use.writes { written.insert(use.record.id) }
+    }
+    users.append(User(service: service, slot: slot, uses: uses.filter { records[$0.record.id] != nil }))
+  }
+
+  /// A path that has no node yet ties its writer to the project's services that mount it, or one above or below it.
+  private mutating func linkNewPaths() {
+    var unplaced: [(user: Int, path: String, project: String?, kind: Edge)] = []
+    for (index, user) in users.enumerated() where user.slot == 1 {
+      for mount in user.service.spec.task.container.mounts {
+        guard let path = mount.dataPath, !user.uses.contains(where: { $0.target == mount.target }) else { continue }
+        unplaced.append((index, path, user.service.spec.project, mount.readOnly ? .reads : .writes))
+      }
+    }
+    for writer in unplaced where writer.kind == .writes {
+      for other in unplaced where other.project == writer.project && other.path.overlaps(path: writer.path) {
+        link(.user(other.user), other.kind, .newPath(writer.path, project: writer.project))
+      }
+    }
+  }
+
+  /// A task joins the network of the owner's task in the same slot, or of its only task.
+  private mutating func linkNetworks() {
+    let byName = Dictionary(grouping: users.indices) { users[$0].service.spec.name.lowercased() }
+    for (index, user) in users.enumerated() where user.slot > 0 {
+      for owner in byName[user.service.spec.task.networkOf.lowercased()] ?? [] {
+        guard users[owner].slot == user.slot || users[owner].service.spec.mode.replicas == 1 else { continue }
+        link(.user(index), .sharesNetwork, .user(owner))
+      }
+    }
+  }
+
+  private mutating func linkRecords(_ all: [ClusterVolume]) {
+    let current = all.filter { !$0.isRetired && !$0.options.isShared }
+    for directories in Dictionary(grouping: current.filter { $0.hostPath != nil }, by: \.nodeID).values {
+      for outer in directories where outer.nodeID != nil {
+        for inner in directories where inner.isInside(outer) { link(.record(outer.id), .contains, .record(inner.id)) }
+      }
+    }
+    for record in current where record.hasData && !written.contains(record.id) {
+      let readers = services(using: [record]).map(\.spec.name)
+      for name in record.lastUsers.map(\.service) where !readers.contains(name) {
+        link(.formerUser(name, record.nodeID), .writes, .record(record.id))
+      }
+    }
+  }
+}

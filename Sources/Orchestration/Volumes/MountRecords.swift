@@ -1,0 +1,53 @@
+package import ClusterModel
+
+/// Finds the records that a service's mounts name.
+package struct MountRecords {
+  package let paths: PathRecords
+  /// By lower-case name.
+  private var named: [String: ClusterVolume] = [:]
+  /// By the lower-case name of their service.
+  private var anonymous: [String: [ClusterVolume]] = [:]
+  private let nodes: [NodeID]
+
+  package init(_ records: [ClusterVolume], nodes: [NodeID]) {
+    self.nodes = nodes.sorted()
+    paths = PathRecords(records)
+    for record in records {
+      named[record.name.lowercased()] = record
+      guard let owner = record.owner, owner.isCurrent else { continue }
+      anonymous[owner.serviceName.lowercased(), default: []].append(record)
+    }
+  }
+
+  /// The current ones of all slots, sorted by name.
+  package func anonymousVolumes(of service: ClusterService) -> [ClusterVolume] {
+    (anonymous[service.spec.name.lowercased()] ?? []).sorted { $0.name < $1.name }
+  }
+
+  /// A named volume that its first task will create has an empty id.
+  package func records(of mount: Mount, slot: Int, _ service: ClusterService) -> [ClusterVolume] {
+    if let path = mount.dataPath { return paths.claims(of: service.spec.name, slot: slot, on: path) }
+    let template = TaskTemplate(service: service.id, name: service.spec.name, slot: slot)
+    guard mount.kind == .volume, !mount.source.isEmpty, let name = template.resolve(mount.source) else { return [] }
+    let further = slot > 0 ? [] : nodes.compactMap { named["\(name)@\($0)".lowercased()] }
+    let first = named[name.lowercased()] ?? ClusterVolume(id: "", name: name)
+    // A node mounts its own, also if the first has been moved there.
+    return (further.contains { $0.nodeID == first.nodeID } ? [] : [first]) + further
+  }
+}
+
+extension ClusterService {
+  /// The slots that have data. A service without replicas counts as having one, and a global service has slot 0.
+  package var dataSlots: ClosedRange<Int> { spec.mode.replicas.map { 1...max($0, 1) } ?? 0...0 }
+
+  /// The named volumes of the template that an unfinished rollout may return to.
+  var previousVolumes: [Mount] { isRolling ? rollout.flatMap { template(of: $0.from) }?.namedVolumes ?? [] : [] }
+
+  package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }
+
+  /// In lower case, without those whose name depends on the node or the task.
+  package func volumeNames(ofSlot slot: Int) -> [String] {
+    let template = TaskTemplate(service: id, name: spec.name, slot: slot)
+    return Set(volumeSources.compactMap { template.resolve($0)?.lowercased() }).sorted()
+  }
+}
