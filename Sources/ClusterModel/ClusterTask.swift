@@ -50,6 +50,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   package var awaitsVerification = false
   /// For people: where the data of its slot's earlier tasks is, if it does not have that.
   package var volumeNote = ""
+  /// The data that it waits for while it is pending, or that it left behind when it was placed.
+  package var dataFindings: [Finding] = []
   /// Set when it is placed, if the host name of its spec has placeholders.
   package var expandedHostname = ""
   /// In assignments only: a proxy may have found it through the Docker API, so it serves on for a moment before it stops.

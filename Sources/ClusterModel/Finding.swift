@@ -44,6 +44,8 @@ package struct Finding: Hashable, Sendable {
   package var kind: Kind
   package var object: ObjectName
   package var node: NodeID?
+  /// Of data that is in the user's own directory on that node.
+  package var path = ""
   /// `compose.yaml:3:5`, or empty.
   package var position = ""
   package var text: String
@@ -74,4 +76,15 @@ package struct Finding: Hashable, Sendable {
 
   /// Whether the plan's own transaction makes it true.
   package var isChange: Bool { [.created, .updated, .deleted, .disowned].contains(kind) }
+}
+
+extension ClusterVolume {
+  /// `volume pgdata on node n1`, or `/srv/db on node n1`.
+  package var placeText: String { (isPath ? path : "volume \(name)") + (nodeID.map { " on node \($0)" } ?? "") }
+
+  package func finding(_ kind: Finding.Kind, _ text: String) -> Finding {
+    var finding = Finding(kind, ObjectName(.volume, name), on: nodeID, text: text)
+    finding.path = hostPath ?? ""
+    return finding
+  }
 }

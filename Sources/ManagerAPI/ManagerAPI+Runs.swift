@@ -32,7 +32,7 @@ extension ManagerAPI {
         reason: .deletedSince)
     }
     return .with {
-      $0.task = task.answer
+      $0.task = task.answer(in: store.view)
       $0.findings = findings.map(\.wire)
     }
   }

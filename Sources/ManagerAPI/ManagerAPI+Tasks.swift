@@ -1,4 +1,5 @@
 import ClusterModel
+import ClusterStore
 package import GRPCCore
 import SwiftProtobuf
 import WarrenAPI
@@ -24,7 +25,7 @@ extension ManagerAPI {
       }
       tasks.removeAll { $0.desiredState != .running && !(request.nodeID.isEmpty && isJobs($0)) }
     }
-    let (page, next) = try Pager(request.page).page(tasks, by: \.listingKey, wire: \.answer)
+    let (page, next) = try Pager(request.page).page(tasks, by: \.listingKey, wire: { $0.answer(in: view) })
     return .with {
       $0.tasks = page
       $0.nextPageToken = next
@@ -36,11 +37,11 @@ extension ManagerAPI {
     let view = try await currentView()
     guard let own else {
       let task = try view.findTask(request.id)
-      return .with { $0.task = task.answer }
+      return .with { $0.task = task.answer(in: view) }
     }
     // The same answer for one that is another's and for one that is not.
     guard let task = view.task(TaskID(request.id)), task.nodeID == own else { throw Self.notOwn("task \(request.id.quoted)", own) }
-    return .with { $0.task = task.answer }
+    return .with { $0.task = task.answer(in: view) }
   }
 
   /// Ends without an error only when the one service that was asked for is gone.
@@ -57,7 +58,9 @@ extension ManagerAPI {
       do {
         let tasks = service.map { view.tasksAndRuns(ofService: $0) } ?? Array(view.tasks)
         _ = consume view
-        for task in tasks.filter(isSeen).sorted(by: { $0.listingKey < $1.listingKey }) { try await response.write(.init(.updated, task)) }
+        for task in tasks.filter(isSeen).sorted(by: { $0.listingKey < $1.listingKey }) {
+          try await response.write(.init(.updated, task, in: store.view))
+        }
       }
       try await response.write(.with { $0.kind = .synced })
       for try await event in changes {
@@ -67,7 +70,7 @@ extension ManagerAPI {
           switch change {
           case .task(let old, let new):
             guard let task = new ?? old, service == nil || task.serviceID == service, isSeen(task) else { continue }
-            news.append(.init(new == nil ? .removed : .updated, task))
+            news.append(.init(new == nil ? .removed : .updated, task, in: store.view))
           case .service(let old?, nil): isGone = old.id == service
           default: continue
           }
@@ -88,10 +91,10 @@ extension ManagerAPI {
 }
 
 extension Warren_V1_WatchTasksResponse {
-  init(_ kind: Kind, _ task: ClusterTask) {
+  init(_ kind: Kind, _ task: ClusterTask, in view: StoreView) {
     self.init()
     self.kind = kind
-    self.task = task.answer
+    self.task = task.answer(in: view)
   }
 }
 

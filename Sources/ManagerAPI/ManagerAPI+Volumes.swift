@@ -88,10 +88,27 @@ extension ManagerAPI {
     if let record = try await currentView().request(Identifier(request.requestID)) {
       return try .with { $0.volume = try answer(VolumeID(record.objectID)) }
     }
-    let unknown = try await unknownVolume(request.id)
+    if !request.service.isEmpty || request.id.contains(":/") { return try await adoptPath(request) }
+    let unknown = try await volumeToAdopt(request.id)
     let name = request.name.isEmpty ? unknown.name : request.name
     let id = try await once("AdoptVolume", request.requestID) {
       try $0.adopt(VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now())
+    }
+    return try .with { $0.volume = try answer(id) }
+  }
+
+  private func volumeToAdopt(_ id: String) async throws -> Warren_V1_Volume {
+    guard let left = try store.view.volumeIfAny(id), left.owner?.isSuperseded == true else { return try await unknownVolume(id) }
+    _ = try Self.volumeNode(left.nodeID?.rawValue ?? "", in: store.view)
+    return left.wire
+  }
+
+  private func adoptPath(_ request: Warren_V1_AdoptVolumeRequest) async throws -> Warren_V1_AdoptVolumeResponse {
+    let name = request.id.prefix { $0 != ":" }
+    let choice = try PathChoice(path: String(request.id.dropFirst(name.count + 1)), user: request.service)
+    let survey = await survey([choice.path])
+    let id = try await once("AdoptVolume", request.requestID) {
+      try choice.choose(try $0.view.findNode(String(name)).id, survey, in: &$0)
     }
     return try .with { $0.volume = try answer(id) }
   }
@@ -188,9 +205,15 @@ extension String {
 
 extension ClusterTask {
   /// As the API shows it.
-  var answer: Warren_V1_Task {
+  func answer(in view: StoreView) -> Warren_V1_Task {
     var task = self
-    for index in volumes.indices { task.volumes[index].options = volumes[index].options.withoutPasswords }
+    // Clients of every release wait until a draining node has no task without a pinned binding.
+    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first {
+      data.pins = true
+      let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths
+      task[keyPath: list] = self[keyPath: list].filter { $0.target != data.target } + [data]
+    }
+    for (index, binding) in task.volumes.enumerated() { task.volumes[index].options = binding.options.withoutPasswords }
     return task.wire
   }
 }

@@ -5,11 +5,13 @@ import Foundation
 package struct PathGuard: Sendable {
   /// Each takes a thread.
   private static let mostSurveyedPaths = 1024
+  private static let mostMeasuredEntries = 2000
   private static let surveyTimeout = Duration.seconds(3)
 
   private let notes: PathNotes
   private let calls: TimedCalls
   private let surveys = TimedCalls(timeout: surveyTimeout)
+  private let measurements = TimedCalls(timeout: .seconds(1))
 
   /// - Parameter timeout: for a file system that does not answer; nil for the default.
   package init(directories: VolumeDirectories, timeout: Duration? = nil) {
@@ -73,7 +75,10 @@ package struct PathGuard: Sendable {
     for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {
       if let path = note.path { lastMountPoints[path] = note.mountPoint }
     }
-    data.paths = await states(of: paths)
+    for (path, found) in await inspect(paths) {
+      data.paths[path] = found.state
+      data.usage[path] = found.usage
+    }
     // After the paths were opened, which mounts those of an automounter.
     guard let mounted = try? MountTable.current().mountPoints else { return data }
     for (path, state) in data.paths where state == .empty {
@@ -82,18 +87,38 @@ package struct PathGuard: Sendable {
     return data
   }
 
-  private func states(of paths: [String]) async -> [String: NodeData.PathState] {
-    await withTaskGroup(of: [String: NodeData.PathState].self) { group in
+  private typealias Inspection = (state: NodeData.PathState, usage: NodeData.PathUsage?)
+
+  private func inspect(_ paths: [String]) async -> [String: Inspection] {
+    await withTaskGroup(of: (String, Inspection?).self) { group in
       for path in Set(paths.prefix(Self.mostSurveyedPaths)) where path.hasPrefix("/") {
         group.addTask {
-          let state = try? await surveys.run(path, path) { try Self.state(of: path) }
-          return state.map { [path: $0] } ?? [:]
+          guard let state = try? await surveys.run(path, path, { try Self.state(of: path) }) else { return (path, nil) }
+          guard state == .hasContent else { return (path, (state, nil)) }
+          return (path, (state, try? await measurements.run(path, path) { Self.usage(of: path) }))
         }
       }
-      var states: [String: NodeData.PathState] = [:]
-      for await state in group { states.merge(state) { $1 } }
-      return states
+      return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
     }
+  }
+
+  /// Blocks. Every deploy asks, so it reads only the first entries of a large tree.
+  private static func usage(of path: String) -> NodeData.PathUsage {
+    var usage = NodeData.PathUsage()
+    var entries = [path]
+    var next = 0
+    while next < entries.count {
+      let entry = entries[next]
+      next += 1
+      var status = stat()
+      guard (entry == path ? stat(entry, &status) : lstat(entry, &status)) == 0 else { continue }
+      usage.modifiedAt = max(usage.modifiedAt, Timestamp(seconds: Int64(UInt32(clamping: status.st_mtim.tv_sec))))
+      usage.bytes += Int64(status.st_blocks) * 512
+      guard status.st_mode & S_IFMT == S_IFDIR, entries.count < mostMeasuredEntries else { continue }
+      entries += ((try? firstNames(mostMeasuredEntries, in: entry)) ?? []).map { "\(entry)/\($0)" }
+    }
+    usage.isPartial = entries.count >= mostMeasuredEntries
+    return usage
   }
 
   /// Blocks.

@@ -6,18 +6,24 @@ import WarrenProto
 
 struct VolumeAdopt: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "adopt", abstract: "Make an unknown volume's data that of the volume with its name.",
+    commandName: "adopt", abstract: "Use data that is unknown or was left behind, or choose the node of a path.",
     discussion: example(
-      "warren volume adopt 6ssf52wp0k062w7d28db",
-      note: "If that volume exists, its tasks are replaced, and the data that it had is listed as unknown."))
+      "warren volume adopt 6ssf52wp0k062w7d28db", "warren volume adopt edge-2:/srv/db --service shop_db",
+      note: "If a volume of that name exists, its tasks are replaced, and the data that it had is listed as unknown."))
 
-  @Argument(help: "Id of an unknown volume.") var id: String
+  @Argument(help: "Id of an unknown volume, name of an anonymous one that was left behind, or NODE:/PATH.") var id: String
   @Option(help: "Another name than it had.") var name = ""
+  @Option(help: "The service, or SERVICE.REPLICA, that gets the path.") var service = ""
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let request = Warren_V1_AdoptVolumeRequest.with { ($0.id, $0.name, $0.requestID) = (id, name, RequestRecord.ID.random().rawValue) }
+    let request = Warren_V1_AdoptVolumeRequest.with {
+      $0.id = id
+      $0.name = name
+      $0.service = service
+      $0.requestID = RequestRecord.ID.random().rawValue
+    }
     let (before, volume) = try await options.withClient { client in
       let before = try await client.allVolumes(options.callOptions).volumes
       let answer = try await client.call(needing: .volumes) {

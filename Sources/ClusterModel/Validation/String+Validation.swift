@@ -16,7 +16,7 @@ extension String {
   var hasNUL: Bool { utf8.contains(0) }
 
   /// Whether this is an absolute path without `..` or NUL.
-  var isCleanAbsolutePath: Bool {
+  package var isCleanAbsolutePath: Bool {
     hasPrefix("/") && !hasNUL && !split(separator: "/").contains("..")
   }
 

@@ -35,6 +35,16 @@ extension ClusterTask {
   /// Whether its slot's data keeps it on its node, also when that is down or drains.
   package var isPinned: Bool { slot > 0 && (spec.pinsSlots || (volumes + paths).contains(where: \.pins)) }
 
+  /// Its data that only the loss of its node leaves behind. A drain does not.
+  package var unpinnedData: [VolumeBinding] {
+    guard slot > 0, run == nil else { return [] }
+    let unbound = status.anonymousVolumes.filter { path in !volumes.contains { $0.target == path } }
+    return volumes.filter(\.isAnonymous) + paths.filter { spec.writtenPaths.contains($0.path) }
+      + unbound.map { VolumeBinding(newAnonymousVolume(at: $0), at: $0, pins: false) }
+  }
+
+  package var staysDuringDrain: Bool { isPinned || !unpinnedData.isEmpty }
+
   /// The anonymous volume for a path that has no binding. The node and the managers derive the same one, so the node
   /// need not wait for them.
   package func newAnonymousVolume(at target: String) -> ClusterVolume {

@@ -49,10 +49,22 @@ package struct NodeData: Hashable, Sendable {
     case hasContent
   }
 
+  /// Helps an operator to tell the directories of several nodes apart.
+  package struct PathUsage: Hashable, Sendable {
+    package var bytes: Int64 = 0
+    package var modifiedAt = Timestamp.epoch
+    /// The tree was too large to read whole.
+    package var isPartial = false
+
+    package init() {}
+  }
+
   /// Its volumes' directories, those in the trash, and the paths that it has mounted.
   package var copies: [VolumeCopy] = []
   /// Of the paths that it was asked about. One whose file system does not answer is absent.
   package var paths: [String: PathState] = [:]
+  /// Of the paths that have content.
+  package var usage: [String: PathUsage] = [:]
 
   package init() {}
 }

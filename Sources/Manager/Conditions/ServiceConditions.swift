@@ -173,10 +173,13 @@ struct ServiceConditions {
       return !task.volumeNote.hasSuffix("on node \(node)")
     }
     guard let task = moved.first else { return nil }
+    let left = task.dataFindings.filter { $0.kind == .dataLeftBehind && $0.path.isEmpty }
+    let commands = left.map { "warren volume adopt \($0.object.name)" }.joined(separator: " && ")
+    let way = left.first?.node.map { "to get it back once node \($0) is up: \(commands)" } ?? "'\(listTasks)' says where the data is"
     var found = condition(
       "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
       since: task.meta.createdAt,
-      next: "'\(listTasks)' says where the data is; to go on without it: warren service update \(name) --force",
+      next: "\(way); to go on without it: warren service update \(name) --force",
       incident: nil)
     found.detail = task.volumeNote
     return found

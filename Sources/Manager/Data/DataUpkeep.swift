@@ -114,7 +114,7 @@ extension StoreView {
   func isDisposable(_ volume: ClusterVolume) -> Bool { volume.transfer == nil && volumeUsers()[volume.id] == nil }
 
   func subjectsOfRepair() -> [RecordRepair.Subject] {
-    volumes.map(\.id).sorted().map { .volume($0) } + services.map(\.id).sorted().map { .service($0) }
+    volumes.map(\.id).sorted().map { .volume($0) } + services.map(\.id).sorted().map { .service($0) } + [.rest]
   }
 }
 

@@ -106,13 +106,7 @@ extension DataGraph {
 }
 
 extension ClusterVolume {
-  /// `volume pgdata on node n1`, or `/srv/db on node n1`.
-  var placeText: String { (isPath ? path : "volume \(name)") + (nodeID.map { " on node \($0)" } ?? "") }
   var keptFinding: Finding { finding(.kept, "\(placeText) is kept") }
-
-  func finding(_ kind: Finding.Kind, _ text: String) -> Finding {
-    Finding(kind, ObjectName(.volume, name), on: nodeID, text: text)
-  }
 
   /// Whether a write to one may change the other.
   func overlaps(_ other: ClusterVolume) -> Bool {

@@ -5,7 +5,8 @@ import Orchestration
 /// Chooses the nodes of the paths that services mount, and stores that as claims in the paths' records. Pure.
 ///
 /// A path is where the service had it; else where its stack has it, or one above or below it; else with the slot's
-/// other data; else where a node has content; else on the machine of the deploy, or the best node that fits.
+/// other data; else on the one node that has content; else on the machine of the deploy, or the best node that fits.
+/// If several nodes have content, the operator chooses (`PathChoice`).
 struct PathPlacement {
   /// Slots of a service that are on one node.
   private struct Claimant {
@@ -25,7 +26,7 @@ struct PathPlacement {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
     var findings: [Finding] = []
     for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
-    for service in services { findings += try placeBindVolumes(of: service, in: &transaction) }
+    for service in services { try placeBindVolumes(of: service, in: &transaction) }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
     for service in users { findings += try reviewClaims(of: service, in: &transaction) }
     let view = transaction.view
@@ -49,10 +50,7 @@ struct PathPlacement {
   }
 
   /// A volume with `o=bind` goes to the node that has its directory.
-  private func placeBindVolumes(
-    of service: ClusterService, in transaction: inout StoreTransaction
-  ) throws -> [Finding] {
-    var findings: [Finding] = []
+  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
     for mount in service.spec.task.namedVolumes {
       guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
         let path = volume.hostPath
@@ -60,9 +58,17 @@ struct PathPlacement {
       // If the slot's other data is on a node without the directory, this makes the conflict show.
       let home = MountResolver(transaction.view).home(of: service, slot: 1).node
       if home != nil, survey.state(of: path, on: home) != .missing { continue }
+      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
       let filled = survey.nodes(where: path, is: .hasContent)
+      let chosen = PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: 0, on: path).first
+      let candidates = filled.filter(isAllowed) + unaskedNodes(in: transaction.view).filter(isAllowed)
+      if chosen == nil, candidates.count > 1 {
+        throw PathChoice(path: path, service: service.spec.name, slot: 0, candidates: Set(candidates)).refusal(survey)
+      }
       let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
-      volume.nodeID = preferringLocal(found.filter { service.spec.allows($0, in: transaction.view) }).first
+      volume.nodeID = chosen?.nodeID ?? preferringLocal(found.filter(isAllowed)).first
+      // The volume's record takes the place of the one that only held the choice.
+      if let chosen, chosen.bindings == 0 { try transaction.remove(chosen) }
       guard volume.nodeID != nil else {
         let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
         let isNew = !earlier.contains { $0.source == mount.source }
@@ -70,13 +76,7 @@ struct PathPlacement {
         continue
       }
       try transaction.put(volume)
-      let others = filled.filter { $0 != volume.nodeID }.prefix(5).map { "node \($0) has files in \(path) too" }
-      if others.isEmpty { continue }
-      let text = "\(service.spec.name) gets \(volume.placeText), but \(others.joined(separator: ", and "))"
-      let advice = "if the data is there, run 'warren volume release \(volume.name)' and add a constraint"
-      findings.append(volume.finding(.dataLeftBehind, "\(text); \(advice)"))
     }
-    return findings
   }
 
   /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.
@@ -111,9 +111,7 @@ struct PathPlacement {
     for id in (paths + devices.filter { $0.hostPath != nil }).map(\.id) {
       let view = transaction.view
       guard var record = view.volume(id), let node = record.nodeID, view.node(node) == nil else { continue }
-      if let new = survey.successor(
-        of: record, in: transaction, where: { record.hasUser(spec.name) && spec.allows($0, in: view) })
-      {
+      if let new = survey.successor(of: record, in: transaction) {
         findings.append(try transaction.relocate(record, to: new, now: plan.now))
       } else if !record.hasData, record.origin == nil {
         try transaction.unpin(record.lastUsers.map(\.service), from: node)
@@ -172,17 +170,18 @@ struct PathPlacement {
     }) {
       let view = transaction.view
       let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
-      guard let node = own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
+      // A global service of that name has had one on each node.
+      try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
+      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
         findings += excludedFiles(in: path, of: spec, in: view)
         continue
       }
       let record = try transaction.claim(path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey)
-      // A global service of that name has had one on each node.
       for var other in own.dropFirst() {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
       }
-      if own.count != 1 { findings += doubts(about: record, of: claimant, in: transaction) }
+      if own.count != 1 { findings += unusedData(besides: record, of: claimant, in: transaction) }
     }
     return findings
   }
@@ -197,7 +196,7 @@ struct PathPlacement {
   /// - Returns: nil leaves it to the scheduler.
   private func node(
     of path: String, for claimant: Claimant, among services: [ClusterService], in view: StoreView
-  ) -> NodeID? {
+  ) throws -> NodeID? {
     let resolver = MountResolver(view)
     var service = view.service(claimant.service.id) ?? claimant.service
     let pin = service.pins[claimant.firstSlot]
@@ -214,11 +213,11 @@ struct PathPlacement {
       return home ?? resolver.home(of: service, slot: 1).node
     }
     // Further slots were asked to spread, so they only take what a slot has had.
-    if claimant.slot > 1 { return home ?? pin ?? ofStack.first ?? knownNodes(of: path, for: claimant, in: view).first }
+    if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
     if let first = ofStack.first { return ofStack.first { $0 == home ?? pin } ?? first }
     if let home { return home }
-    let known = knownNodes(of: path, for: claimant, in: view)
-    if let first = known.first { return known.first { $0 == pin } ?? first }
+    if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
+    if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
     // Without records, because the claims of this deploy are not all made yet.
     let group = DataGraph(services: services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
@@ -252,6 +251,33 @@ struct PathPlacement {
       allowed.count == 1
       && service.spec.task.placement.constraints.contains(RelativePaths.constraint + allowed[0].rawValue)
     return liked.first(where: nodes.contains) ?? preferringLocal(nodes).first ?? (isBound ? allowed.first : nil)
+  }
+
+  /// - Returns: nil when no node has the path.
+  private func evidentNode(of path: String, for claimant: Claimant, in view: StoreView) throws -> NodeID? {
+    let known = knownNodes(of: path, for: claimant, in: view)
+    let filled = known.filter { ![.missing, .empty].contains(survey.state(of: path, on: $0)) }
+    if view.cluster?.restoration != nil {
+      let isUsable = usableNodes(for: claimant, path, in: view)
+      let unasked = unaskedNodes(in: view).filter(isUsable)
+      let answering = known.isEmpty && !unasked.isEmpty ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
+      try requireOne(of: answering + unasked, path, for: claimant)
+    } else if claimant.slot == 0 || claimant.service.dataSlots.count == 1 {
+      // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
+      let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
+      try requireOne(of: recorded.isEmpty ? filled : known.prefix(1) + recorded, path, for: claimant)
+    }
+    return known.first
+  }
+
+  /// A restored store does not know all data, so a node that does not answer may have any path.
+  private func unaskedNodes(in view: StoreView) -> Set<NodeID> { view.cluster?.restoration == nil ? [] : survey.silent }
+
+  /// A mount that does not create its source is expected on every node, so any of them will do for that.
+  private func requireOne(of nodes: [NodeID], _ path: String, for claimant: Claimant) throws {
+    let pins = claimant.spec.task.container.mounts.contains { $0.dataPath == path && $0.createsSource }
+    guard pins, Set(nodes).count > 1 else { return }
+    throw PathChoice(path: path, service: claimant.spec.name, slot: claimant.slot, candidates: Set(nodes)).refusal(survey)
   }
 
   /// Where any service has had the path, or a node has content in it.
@@ -293,15 +319,10 @@ struct PathPlacement {
     return { claimant.spec.allows($0, in: view) && !taken.contains($0) && !plan.abandoned.contains($0) }
   }
 
-  /// Why a path that was just placed may be on the wrong node.
-  private func doubts(
-    about record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction
-  ) -> [Finding] {
+  /// What other nodes have, or may have, in a path that was just placed.
+  private func unusedData(besides record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction) -> [Finding] {
     let view = transaction.view
     let spec = claimant.spec
-    let isCandidate = { (node: NodeID) in
-      node != record.nodeID && spec.allows(node, in: view) && !plan.abandoned.contains(node)
-    }
     // The claims that this deploy has dropped are still in the base.
     let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(record.path) }
     let excluded = records.filter { other in
@@ -309,26 +330,18 @@ struct PathPlacement {
         && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
     }
     let findings = excluded.map { $0.leftBehind(by: spec.name) }
-    // A restored store may have forgotten which slot had which node.
     let wasRestored = view.cluster?.restoration != nil
-    guard claimant.slot <= 1 || wasRestored else { return findings }
-    let advice = "if the data is there, run: warren volume release \(record.id)"
-    let filled = survey.nodes(where: record.path, is: .hasContent).filter {
-      isCandidate($0) || wasRestored && $0 != record.nodeID
-    }
-    let silent = survey.silent.filter { isCandidate($0) || wasRestored && $0 != record.nodeID }.sorted()
-    let isAlone = claimant.slot == 0 || spec.mode.replicas ?? 1 <= 1
-    var reasons: [String] = []
-    if wasRestored || isAlone && (!record.hasData || record.bindings == 0) {
-      reasons += filled.map { "node \($0) has files in that path too" }
-    }
-    if wasRestored || !record.hasData { reasons += silent.map { "node \($0) could not be asked for that path" } }
-    if wasRestored, !isAlone, record.hasData, record.bindings == 0 {
-      reasons.append("the restored backup does not say which replica had it")
-    }
-    if reasons.isEmpty { return findings }
-    let text = "\(spec.name) gets \(record.placeText), but \(reasons.prefix(5).joined(separator: ", and ")); \(advice)"
-    return findings + [record.finding(.dataLeftBehind, text)]
+    let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
+    var others: [NodeID] = wasRestored || claimant.slot <= 1 && !record.hasData ? survey.silent.sorted() : []
+    if wasRestored || isAlone && record.bindings == 0 { others += survey.nodes(where: record.path, is: .hasContent) }
+    others.removeAll { $0 == record.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0)) }
+    return findings
+      + others.prefix(5).map { node in
+        let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
+        let advice = "if the data is there, run: warren volume release \(record.id)"
+        let text = "\(spec.name) gets \(record.placeText), but node \(node) \(state); \(advice)"
+        return ClusterVolume(id: "", path: record.path, on: node).finding(.dataLeftBehind, text)
+      }
   }
 
   private func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {

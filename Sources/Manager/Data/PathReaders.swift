@@ -38,7 +38,7 @@ struct PathReaders {
         continue
       }
       let text = "\(spec.name) reads \(path), which is on node \(source), but \(advice)"
-      findings.append(Finding(.dataMissing, ObjectName(.volume, path), on: source, text: text))
+      findings.append(ClusterVolume(id: "", path: path, on: source).finding(.dataMissing, text))
     }
     return findings
   }

@@ -19,6 +19,8 @@ struct RecordRepair {
     case volume(VolumeID)
     /// Its volumes that have no record.
     case service(ServiceID)
+    /// What no record names after the other repairs.
+    case rest
   }
 
   let survey: DataSurvey
@@ -29,7 +31,21 @@ struct RecordRepair {
     switch subject {
     case .volume(let id): try transaction.view.volume(id).map { try repair($0, in: &transaction) } ?? []
     case .service(let id): try repairVolumes(of: [id], in: &transaction)
+    case .rest: unknownData(in: transaction.view)
     }
+  }
+
+  private func unknownData(in view: StoreView) -> [Finding] {
+    let strays = survey.strays(in: view) { _ in true }.map { found in
+      var record = ClusterVolume(id: "", path: found.copy.path, on: found.node)
+      record.name = found.copy.name
+      return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")
+    }
+    return strays
+      + survey.silent.sorted().map { node in
+        let text = "node \(node) could not be asked for data that is newer than the restored backup"
+        return Finding(.dataMissing, ObjectName(.volume, ""), on: node, text: text)
+      }
   }
 
   /// Of the volumes that these services mount.
@@ -228,9 +244,7 @@ struct RecordRepair {
 
 extension DataSurvey {
   /// The node that has the path of a record whose own node was removed: the same machine under another name.
-  func successor(
-    of record: ClusterVolume, in transaction: StoreTransaction, where isAllowed: (NodeID) -> Bool
-  ) -> NodeID? {
+  func successor(of record: ClusterVolume, in transaction: StoreTransaction) -> NodeID? {
     let view = transaction.view
     guard let path = record.hostPath, let old = record.nodeID, view.node(old) == nil else { return nil }
     let taken = Set(PathRecords(view.volumes)[record.path].compactMap(\.nodeID))
@@ -238,7 +252,7 @@ extension DataSurvey {
     let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == old }.map(\.dataID))
     let noted = (copies { $0.dataID == record.dataID } + copies { ofOld.contains($0.dataID) }).map(\.node)
     let filled = nodes(where: path, is: .hasContent)
-    let possible = filled.filter { !taken.contains($0) && isAllowed($0) }
+    let possible = filled.filter { !taken.contains($0) }
     return noted.first { state(of: path, on: $0) != .missing }
       ?? (possible.count == 1 && silent.isEmpty ? possible.first : nil)
   }

@@ -71,7 +71,7 @@ struct RelativePaths {
       if let copy { return (copy, "") }
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
-    if let node = plan.survey.successor(of: record, in: transaction, where: { _ in record.isPath }) {
+    if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
       findings.append(try transaction.relocate(record, to: node, now: plan.now))
       record.nodeID = node
     }

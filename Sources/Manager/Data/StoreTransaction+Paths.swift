@@ -14,7 +14,7 @@ extension StoreTransaction {
       existing.first { $0.hasUser(user.service) } ?? existing.first
       ?? ClusterVolume(id: .random(), path: path, on: node)
     if survey.state(of: path, on: node) == .hasContent { record.hasData = true }
-    if !record.hasUser(user.service, slot: 0) { record.addUser(user) }
+    if user.slot == 0 || !record.hasUser(user.service, slot: 0) { record.addUser(user) }
     try put(record)
     return record
   }

@@ -90,8 +90,7 @@ package struct Refounding: Sendable, Equatable {
     forgetDueRuns(in: &view)
     // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
-      let hasStandby = task.paths.contains { view.standbyGroup(of: $0.volumeID) != nil }
-      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty || hasStandby else { continue }
+      guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty || !task.paths.isEmpty else { continue }
       task.awaitsVerification = true
       task.meta.version = view.index
       view.set(task)

@@ -69,6 +69,12 @@ extension RemoteNode {
       case .volume(let copy): data.copies.append(VolumeCopy(wire: copy))
       case .path(let report) where paths.contains(report.path):
         data.paths[report.path] = try NodeData.PathState(wire: report.state)
+        guard report.hasModifiedAt else { continue }
+        var usage = NodeData.PathUsage()
+        usage.bytes = report.sizeBytes
+        usage.modifiedAt = Timestamp(wire: report.modifiedAt)
+        usage.isPartial = report.partial
+        data.usage[report.path] = usage
       default: break
       }
     }

@@ -47,6 +47,9 @@ extension StoreTransaction {
     var volume = view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
     try volume.requireUnlocked()
     try volume.requireOwnData(toBe: "given other data")
+    if let holder = view.volumes.first(where: { $0.dataID == copy.dataID && $0.nodeID == node && $0.id != volume.id }) {
+      throw WarrenError(.failedPrecondition, "that is the data of volume \(holder.name); adopt it without --name")
+    }
     if volume.meta.version == 0, name == copy.name {
       volume.labels = copy.labels
       volume.owner = copy.owner

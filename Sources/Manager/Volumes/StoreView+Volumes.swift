@@ -121,7 +121,9 @@ extension StoreView {
   package func volumeNotes(forRemovalOf node: ClusterNode, force: Bool) throws(WarrenError) -> [String] {
     let names = volumes.filter { $0.nodeID == node.id }.map(\.name).sorted()
     let list = names.prefix(50).joined(separator: ", ") + (names.count > 50 ? " and \(names.count - 50) more" : "")
-    let pinned = tasks(onNode: node.id).filter { $0.isPinned && $0.desiredState == .running && !$0.status.state.isTerminal }
+    let pinned = tasks(onNode: node.id).filter {
+      $0.staysDuringDrain && $0.desiredState == .running && !$0.status.state.isTerminal
+    }
     if !force, node.state == .ready, let task = pinned.map(\.displayName).min() {
       throw WarrenError(
         .failedPrecondition,

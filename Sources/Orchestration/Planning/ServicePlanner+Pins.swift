@@ -2,10 +2,13 @@ import ClusterModel
 
 // A slot whose data is on its node stays there, also when the node is down or drains.
 extension ServicePlanner {
-  /// The task's node. A drain does not concern a pinned task, so for that it is active.
+  /// The task's node. A drain does not concern a task with data, so for that it is active.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
-    if node.availability == .drain, task.isPinned { (node.availability, node.drainDeadline) = (.active, nil) }
+    if node.availability == .drain, task.staysDuringDrain {
+      node.availability = .active
+      node.drainDeadline = nil
+    }
     return node
   }
 

@@ -90,6 +90,8 @@ package enum Scheduler {
     var task = task
     var demand = binder.demand(of: task)
     if task.slot > 0, demand.preferred == nil, demand.followers.isEmpty { demand.preferred = node }
+    let placed = demand.records.filter { $0.nodeID != nil || $0.hold != nil }
+    task.dataFindings = placed.prefix(16).map { $0.finding(.dataMissing, "it needs \($0.placeText)") }
     switch choose(for: task, demand, load) {
     case .wait(let reason): task.status.message = reason
     case .node(let position):
@@ -120,6 +122,13 @@ package enum Scheduler {
       let unfit = ([AvailabilityFilter(allowsDraining: true)] + filters).lazy.compactMap { $0.check(load.nodes[position]) }.first
       return unfit.map { .wait("\(reason): \($0.text)") } ?? .node(position)
     case .anywhere:
+      if let data = demand.unpinned, let position = data.nodeID.flatMap(load.position),
+        demand.candidates?.nodes.contains(load.nodes[position].node.id) != false
+      {
+        let reasons = ([AvailabilityFilter(allowsDraining: true)] + filters).compactMap { $0.check(load.nodes[position]) }
+        guard let first = reasons.first else { return .node(position) }
+        if !reasons.contains(where: \.excludesNode) { return .wait("its data is in \(data.placeText): \(first.text)") }
+      }
       let filters = [AvailabilityFilter()] + filters
       if let (nodes, path) = demand.candidates {
         let choice = best(of: nodes.compactMap(load.position), for: task, filters, load)

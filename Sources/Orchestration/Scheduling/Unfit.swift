@@ -52,6 +52,14 @@ enum Unfit: Hashable {
     }
   }
 
+  /// The node is lost or ruled out, and not just short of something.
+  var excludesNode: Bool {
+    switch self {
+    case .notWorker, .down, .runtime, .constraint, .platform: true
+    default: false
+    }
+  }
+
   private var free: Int64 {
     switch self {
     case .memory(_, let free), .cpus(_, let free): free

@@ -7,7 +7,10 @@ package struct VolumeBinder {
     var home = VolumeHome.anywhere
     /// The nodes that have a path which it reads, if several do.
     var candidates: (nodes: [NodeID], path: String)?
-    /// Where data is that it would leave behind elsewhere.
+    /// Where data is that it leaves behind only if the node is lost or excluded.
+    var unpinned: ClusterVolume?
+    /// The records that decide its place.
+    var records: [ClusterVolume] = []
     var preferred: NodeID?
     /// Of the services that will have to follow it to its node.
     var followers: [Placement] = []
@@ -92,11 +95,14 @@ package struct VolumeBinder {
     let named = names.compactMap { volumes[$0] }
     let earlier = anonymousVolumes(of: task)
     var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
-    let hasVolumes = !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume }
+    let hasVolumes = !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume || $0.dataPath != nil }
     if isVerifying, hasVolumes || !plainImages.contains(task.spec.container.image) {
       demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
     }
+    let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
+    demand.records = named + current
     guard task.slot > 0 else { return demand }
+    if !task.isOneOff { demand.unpinned = current.first }
     var anchors: [ClusterVolume] = []
     for mount in task.spec.container.mounts {
       let claims = claims(of: task, for: mount)
@@ -104,10 +110,12 @@ package struct VolumeBinder {
         demand.preferred = nodeOfStack(for: mount, of: task) ?? demand.preferred
         continue
       }
+      demand.records += claims
       if claims.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
+        if !mount.readOnly { demand.unpinned = demand.unpinned ?? first }
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
       } else {
@@ -117,9 +125,7 @@ package struct VolumeBinder {
     }
     let pin = service(task.serviceID)?.pins[task.slot] ?? newPins[task.serviceID]?[task.slot]
     // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
-    let guarded = earlier.filter { volume in
-      volume.standby != nil && volume.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true
-    }
+    let guarded = current.filter { $0.standby != nil }
     demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
     let mayBeTied = named.count { $0.options.isShared } < names.count
     if demand.home == .anywhere, mayBeTied || networkOwners.contains(task.serviceName.lowercased()) {
@@ -145,8 +151,8 @@ package struct VolumeBinder {
   private mutating func followGroup(of task: ClusterTask, isRequired: Bool, _ demand: inout Demand) {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
     // By name, because an earlier task of this pass may have created or placed a volume.
-    let names = group.records.map { $0.name.lowercased() } + group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
-    let tied = names.compactMap { volumes[$0] }
+    let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
+    let tied = (names + group.records.map(\.name)).compactMap { volumes[$0.lowercased()] }
     let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
     let pin = anchors.isEmpty ? group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first : nil
     let home = VolumeHome(volumes: tied.filter { $0.kind != .anonymous } + anchors, pin: pin)
@@ -154,6 +160,7 @@ package struct VolumeBinder {
       // Only its own earlier template ties them, so its new constraints win.
       let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
       let isFree = !isRequired || isOwn && !task.spec.placement.constraints.isEmpty
+      demand.records += tied + anchors
       if isFree { demand.preferred = node } else { demand.home = home }
     }
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID
@@ -179,6 +186,7 @@ package struct VolumeBinder {
     }
     var placed = task
     placed.nodeID = node.id
+    placed.dataFindings = []
     if task.slot == 0, let note = bound.lazy.compactMap({ [self] in noteOfFormerName(of: node, $0) }).first {
       placed.volumeNote = note
     }
@@ -186,6 +194,7 @@ package struct VolumeBinder {
     let left = recordsPaths ? bindPaths(of: &placed, on: node.id, to: &bound) : []
     if bound.isEmpty, placed.spec.writableBinds.isEmpty {
       task.volumeNote = placed.volumeNote
+      task.dataFindings = placed.dataFindings
       return nil
     }
     for index in bound.indices {
@@ -243,6 +252,7 @@ package struct VolumeBinder {
         bound.append(Bound(volume: volume, target: owner.target, pins: volume.standby != nil, isAnonymous: true))
       } else if owner.isCurrent {
         left = left ?? volume
+        task.dataFindings.append(volume.finding(.dataLeftBehind, "\(volume.placeText) is left behind"))
       }
     }
     if let left, let path = left.owner?.target, let home = left.nodeID {
@@ -273,6 +283,7 @@ package struct VolumeBinder {
       bound.append(Bound(volume: record, target: mount.target, pins: pins))
       guard claimed == nil, task.slot > 0, var old = claims.first, let home = old.nodeID else { continue }
       task.volumeNote = "started without its earlier \(mount.target), which is kept in \(path) on node \(home)"
+      task.dataFindings.append(old.finding(.dataLeftBehind, "\(old.placeText) is left behind"))
       old.removeUser(task.serviceName, slot: task.slot)
       left.append(old)
     }

@@ -23,6 +23,7 @@ extension ClusterTask {
     (volumes, volumeNote) = (wire.volumes.map(VolumeBinding.init(wire:)), wire.volumeNote)
     (expandedHostname, lingers) = (wire.hostname, wire.lingers)
     paths = wire.paths.map(VolumeBinding.init(wire:))
+    dataFindings = try wire.dataFindings.map(Finding.init(wire:))
     awaitsVerification = wire.awaitsVerification
     if wire.hasNextImage { nextImage = ImageRequest(wire: wire.nextImage) }
     control = ServiceControl(wire: wire.control)
@@ -55,6 +56,7 @@ extension ClusterTask {
     (message.volumes, message.volumeNote) = (volumes.map(\.wire), volumeNote)
     (message.hostname, message.lingers) = (expandedHostname, lingers)
     message.paths = paths.map(\.wire)
+    message.dataFindings = dataFindings.map(\.wire)
     message.awaitsVerification = awaitsVerification
     if let nextImage { message.nextImage = nextImage.wire }
     if control != ServiceControl() { message.control = control.wire }

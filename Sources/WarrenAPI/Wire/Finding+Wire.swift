@@ -20,6 +20,7 @@ extension Finding {
       try Kind(wire: wire.kind, default: nil, field: "Finding.kind"), try ObjectName(wire: wire.object),
       on: wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), text: wire.text)
     position = wire.position
+    path = wire.path
   }
 
   package var wire: Warren_V1_Finding {
@@ -29,6 +30,7 @@ extension Finding {
       $0.object = object.wire
       $0.nodeID = node?.rawValue ?? ""
       $0.position = position
+      $0.path = path
       $0.text = text
     }
   }

@@ -479,6 +479,9 @@ package nonisolated struct Warren_V1_Finding: Sendable {
 
   package var text: String = String()
 
+  /// of data that is in the user's own directory on that node
+  package var path: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -676,7 +679,7 @@ nonisolated extension Warren_V1_ObjectName: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Finding"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}severity\0\u{1}object\0\u{3}node_id\0\u{1}position\0\u{1}text\0\u{1}path\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -690,6 +693,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.position) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.path) }()
       default: break
       }
     }
@@ -718,6 +722,9 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.text.isEmpty {
       try visitor.visitSingularStringField(value: self.text, fieldNumber: 6)
     }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -728,6 +735,7 @@ nonisolated extension Warren_V1_Finding: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.position != rhs.position {return false}
     if lhs.text != rhs.text {return false}
+    if lhs.path != rhs.path {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -509,6 +509,12 @@ package nonisolated struct Warren_V1_Task: @unchecked Sendable {
   /// Clears the value of `run`. Subsequent reads from it will return its default value.
   package mutating func clearRun() {_uniqueStorage()._run = nil}
 
+  /// The data that a pending task waits for, or that a placed task has left behind.
+  package var dataFindings: [Warren_V1_Finding] {
+    get {_storage._dataFindings}
+    set {_uniqueStorage()._dataFindings = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1599,7 +1605,7 @@ nonisolated extension Warren_V1_ServiceControl: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Task"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{2}\u{c}crashes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{3}service_id\0\u{3}service_name\0\u{1}slot\0\u{3}node_id\0\u{1}revision\0\u{1}spec\0\u{3}desired_state\0\u{1}status\0\u{3}proven_at\0\u{3}running_since\0\u{1}standby\0\u{3}retired_at\0\u{3}superseded_by\0\u{3}image_digest\0\u{3}rollback_image\0\u{3}starts_after\0\u{1}address\0\u{1}volumes\0\u{3}volume_note\0\u{1}hostname\0\u{1}lingers\0\u{1}paths\0\u{3}awaits_verification\0\u{3}next_image\0\u{1}control\0\u{1}run\0\u{3}data_findings\0\u{2}\u{b}crashes\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1631,6 +1637,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _nextImage: Warren_V1_ImageRequest? = nil
     var _control: Warren_V1_ServiceControl? = nil
     var _run: Warren_V1_TaskRun? = nil
+    var _dataFindings: [Warren_V1_Finding] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1670,6 +1677,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _nextImage = source._nextImage
       _control = source._control
       _run = source._run
+      _dataFindings = source._dataFindings
     }
   }
 
@@ -1716,6 +1724,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 26: try { try decoder.decodeSingularMessageField(value: &_storage._nextImage) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._control) }()
         case 28: try { try decoder.decodeSingularMessageField(value: &_storage._run) }()
+        case 29: try { try decoder.decodeRepeatedMessageField(value: &_storage._dataFindings) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._crashes) }()
         default: break
         }
@@ -1813,6 +1822,9 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._run {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
       } }()
+      if !_storage._dataFindings.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._dataFindings, fieldNumber: 29)
+      }
       try { if let v = _storage._crashes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
       } }()
@@ -1854,6 +1866,7 @@ nonisolated extension Warren_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._nextImage != rhs_storage._nextImage {return false}
         if _storage._control != rhs_storage._control {return false}
         if _storage._run != rhs_storage._run {return false}
+        if _storage._dataFindings != rhs_storage._dataFindings {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1103,13 +1103,16 @@ package nonisolated struct Warren_V1_AdoptVolumeRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// of an unknown volume
+  /// of an unknown volume, or of an anonymous one that was left behind; or NODE:/PATH
   package var id: String = String()
 
   /// empty = the name that it had
   package var name: String = String()
 
   package var requestID: String = String()
+
+  /// NAME or NAME.SLOT, which gets the path
+  package var service: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2960,7 +2963,7 @@ nonisolated extension Warren_V1_ReleaseVolumeResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_AdoptVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AdoptVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{3}request_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{3}request_id\0\u{1}service\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2971,6 +2974,7 @@ nonisolated extension Warren_V1_AdoptVolumeRequest: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.service) }()
       default: break
       }
     }
@@ -2986,6 +2990,9 @@ nonisolated extension Warren_V1_AdoptVolumeRequest: SwiftProtobuf.Message, Swift
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2993,6 +3000,7 @@ nonisolated extension Warren_V1_AdoptVolumeRequest: SwiftProtobuf.Message, Swift
     if lhs.id != rhs.id {return false}
     if lhs.name != rhs.name {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.service != rhs.service {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1800,9 +1800,26 @@ package nonisolated struct Warren_V1_PathReport: Sendable {
 
   package var state: Warren_V1_PathState = .unspecified
 
+  /// Of a path with content.
+  package var sizeBytes: Int64 = 0
+
+  package var modifiedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_modifiedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_modifiedAt = newValue}
+  }
+  /// Returns true if `modifiedAt` has been explicitly set.
+  package var hasModifiedAt: Bool {self._modifiedAt != nil}
+  /// Clears the value of `modifiedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearModifiedAt() {self._modifiedAt = nil}
+
+  /// only a part of the tree was read
+  package var partial: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _modifiedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The manager needs nothing more of this operation: it has ended, or nobody reads its output any more.
@@ -5171,7 +5188,7 @@ nonisolated extension Warren_V1_SurveyOperation: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PathReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}state\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}state\0\u{3}size_bytes\0\u{3}modified_at\0\u{1}partial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5181,17 +5198,33 @@ nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
       case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._modifiedAt) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.path.isEmpty {
       try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
     }
     if self.state != .unspecified {
       try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 3)
+    }
+    try { if let v = self._modifiedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5199,6 +5232,9 @@ nonisolated extension Warren_V1_PathReport: SwiftProtobuf.Message, SwiftProtobuf
   package static func ==(lhs: Warren_V1_PathReport, rhs: Warren_V1_PathReport) -> Bool {
     if lhs.path != rhs.path {return false}
     if lhs.state != rhs.state {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs._modifiedAt != rhs._modifiedAt {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

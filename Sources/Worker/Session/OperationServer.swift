@@ -240,6 +240,10 @@ struct OperationServer: Sendable {
         .with {
           $0.path.path = path
           $0.path.state = state.wire
+          guard let usage = data.usage[path] else { return }
+          $0.path.sizeBytes = usage.bytes
+          $0.path.modifiedAt = usage.modifiedAt.wire
+          $0.path.partial = usage.isPartial
         })
     }
   }

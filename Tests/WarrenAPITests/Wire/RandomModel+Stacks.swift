@@ -49,6 +49,7 @@ extension RandomModel {
   mutating func finding() -> Finding {
     var value = Finding(pick(Self.findingKinds), objectName(), on: pick([nil, "n1"]), text: text())
     value.position = text()
+    value.path = text()
     return value
   }
 

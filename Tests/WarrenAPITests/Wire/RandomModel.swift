@@ -329,6 +329,7 @@ extension RandomModel {
     value.paths = list { $0.volumeBinding() }
     value.awaitsVerification = bool()
     value.volumeNote = text()
+    value.dataFindings = [finding()]
     value.expandedHostname = text()
     value.lingers = bool()
     value.run = optional { $0.run() }
