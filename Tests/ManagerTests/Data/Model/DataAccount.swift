@@ -95,6 +95,7 @@ struct DataViolation: Error, CustomStringConvertible {
     case said = "what is left behind is said"
     case nothingGone = "nothing is gone at once"
     case oneWriter = "one writer"
+    case groups = "data of one moment stays together"
     case progress = "a task whose data is within reach starts"
   }
 

@@ -53,6 +53,27 @@ extension DataCluster {
     judge.noteReturn(of: found.copy, on: found.node, isAnonymous: view.volume(named: found.copy.name)?.owner != nil)
   }
 
+  /// `volume adopt NODE:PATH`.
+  func choose(_ choice: PathChoice, on number: Int) throws {
+    trace.append("    chooses machine \(number) for \(choice.path) of \(choice.service).\(choice.slot)")
+    try update { _ = try choice.choose(machine(number).id, survey([choice.path]), in: &$0) }
+  }
+
+  /// Repeats a command while it asks for the node of a path. The operator knows where the data is.
+  func choosingPaths(_ command: () throws -> Void) throws {
+    var asked: Set<String> = []
+    while true {
+      do { return try command() } catch let error as WarrenError {
+        guard let choice = error.cause as? PathChoice else { throw error }
+        guard asked.insert("\(choice.path) \(choice.service) \(choice.slot)").inserted else {
+          throw DataViolation(.progress, "a choice does not end the refusal: \(error)")
+        }
+        let candidates = machines.filter { choice.candidates.contains($0.id) }
+        try choose(choice, on: (judge.machine(for: choice, among: candidates) ?? candidates[0]).number)
+      }
+    }
+  }
+
   @discardableResult
   func release(_ volume: ClusterVolume) throws -> [Finding] {
     guard let node = volume.nodeID else { throw WarrenError(.failedPrecondition, "it is on no node") }

@@ -109,7 +109,7 @@ final class DataCluster {
   }
 
   private func start(_ container: inout ModelMachine.Container, on machine: ModelMachine) throws {
-    if bug == .hidesVolumeNote { container.task.volumeNote = "" }
+    if bug == .hidesVolumeNote { container.task.dataFindings = [] }
     defer {
       let markers = container.markers.sorted { $0.key < $1.key }.map { "\($0.key) #\($0.value)" }
       starts.append("\(container.task.displayName) starts on \(machine.id): \(markers.joined(separator: ", "))")
@@ -158,13 +158,17 @@ final class DataCluster {
   }
 
   /// As `DataUpkeep` does after a restore, and whenever a node returns.
-  func verify() throws {
-    guard let cluster = view.cluster, cluster.verifiesData || cluster.restoration != nil else { return }
+  @discardableResult
+  func verify() throws -> [Finding] {
+    guard let cluster = view.cluster, cluster.verifiesData || cluster.restoration != nil else { return [] }
+    var findings: [Finding] = []
     let repair = RecordRepair(survey: survey([]), now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in view.subjectsOfRepair() where bug != .skipsVerification {
-      trace += try update { try repair.repair(subject, in: &$0) }.map { "    \($0.kind): \($0.text)" }
+      findings += try update { try repair.repair(subject, in: &$0) }
     }
     while try !update({ try $0.endVerification() }) {}
+    trace += findings.map { "    \($0.kind): \($0.text)" }
+    return findings
   }
 
   // MARK: Nodes
@@ -220,7 +224,6 @@ final class DataCluster {
     view = try Refounding(manager: "m1", runsContainers: false, now: now, backup: backup.time)(old)
     agenda = Agenda()
     agenda.begin(with: view.nodes, view.services)
-    judge.noteRestore(to: backup.account)
     for machine in machines {
       for node in machine.names.dropLast().compactMap(view.node) { try update { try $0.removeNode(node) } }
       if machine.names.count > 1 { judge.noteRejoin(of: machine, view) }
@@ -228,7 +231,7 @@ final class DataCluster {
     }
     // The loops and the workers do not wait for the survey. Without a volume in the backup nothing holds them back.
     if view.cluster?.verifiesData == true { try tick() }
-    try verify()
+    judge.noteRestore(to: backup.account, try verify())
   }
 
   /// Strips what 0.2.0 does not store, and then does what the first leader of this version does.

@@ -162,3 +162,13 @@ extension TaskSpec {
 
   var imageVolumes: [String] { container.image.hasPrefix("db:") ? [DataService.imageVolume] : [] }
 }
+
+extension ServiceSpec {
+  /// Whether it has a mount of the data that the finding names.
+  func mounts(_ finding: Finding, readOnly: Bool) -> Bool {
+    task.container.mounts.filter { $0.readOnly == readOnly && !$0.source.isEmpty }.contains { mount in
+      if finding.path.isEmpty { return finding.object.name.hasPrefix(mount.source.prefix { $0 != "{" }) }
+      return finding.path.overlaps(path: mount.source.hasSuffix("device") ? DataMount.device : mount.source)
+    }
+  }
+}

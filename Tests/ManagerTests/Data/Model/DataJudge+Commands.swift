@@ -1,6 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
+@testable import Manager
 
 /// What the operator's commands mean for the account, and what they have to say.
 extension DataJudge {
@@ -45,13 +46,12 @@ extension DataJudge {
     let before = change.before
     let findings = change.findings
     let services = change.after.services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
-    for finding in findings {
-      let words = Self.words(of: finding)
-      let named = change.after.services.map(\.spec.name).filter(words.contains)
-      if finding.kind == .dataShared { sharers.insert(Set(named)) }
-      if finding.kind == .dataMissing, words.contains("reads") { warnedReaders.formUnion(named) }
-      if finding.kind == .dataMissing, words.contains("exclude") { toldOfConstraint.formUnion(named) }
-      if finding.kind == .dataMissing, words.contains("removed") { toldToRelease.formUnion(named) }
+    for finding in findings where [.dataShared, .dataMissing].contains(finding.kind) {
+      let users = change.after.services.filter { $0.spec.mounts(finding, readOnly: finding.kind == .dataMissing) }
+      let names = users.map(\.spec.name)
+      for name in names where change.services.contains(name) {
+        if finding.kind == .dataShared { sharers.formUnion(names.map { [name, $0] }) } else { warnedReaders.insert(name) }
+      }
     }
     let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }
     for service in services where change.services.contains(service.spec.name) {
@@ -119,15 +119,11 @@ extension DataJudge {
           && !service.spec.allows(node: change.after.node(place.machine.id))
         let isLeft =
           name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
-        // Without a record, a path with files on several nodes is ambiguous, and a silent node's data is unknown.
-        let isGuessed =
-          entry.isUnknownToStore && (place.copy == nil && name.kind != .relative || !place.isInReach)
-          && findings.contains { $0.severity == .warning && Self.words(of: $0).contains(place.machine.id.rawValue) }
-        // A constraint has chosen another node's directory for that of a machine which the cluster has lost.
-        let isSubstituted =
-          place.directory == DataMount.device && !service.spec.task.placement.constraints.isEmpty
-          && findings.contains { $0.kind == .dataFound && $0.object.name == name.text && $0.node != place.machine.id }
-        if isLeft || isGuessed || isSubstituted { account.entries[name] = nil }
+        if isLeft { account.entries[name] = nil }
+        // A restored store cannot attribute a path, nor see what is out of reach.
+        if entry.isUnknownToStore, place.copy == nil && name.kind != .relative || !place.isInReach {
+          release(name, ifSaidIn: findings)
+        }
         if isLeft, use.isWritten, !sharing.isEmpty { account.splitPaths.insert(name) }
       }
     }
@@ -168,17 +164,17 @@ extension DataJudge {
   }
 
   /// Whether one of the findings says what the data is, and where.
-  private func mentions(_ findings: [Finding], _ kinds: [Finding.Kind], _ place: Place?) -> Bool {
-    guard let place else { return false }
-    return findings.contains { finding in
-      let words = Self.words(of: finding)
-      let isNamed = words.contains { $0 == place.copy?.name || $0.hasPrefix("/") && $0.overlaps(path: place.directory) }
-      return kinds.contains(finding.kind) && isNamed && place.machine.names.contains { words.contains($0.rawValue) }
-    }
+  func mentions(_ findings: [Finding], _ kinds: [Finding.Kind], _ place: Place?) -> Bool {
+    findings.contains { kinds.contains($0.kind) && place?.isNamed(by: $0) == true }
   }
 
-  private static func words(of finding: Finding) -> [String] {
-    finding.text.split { " ,;:".contains($0) }.map(String.init)
+  /// Lets the name have other data from now on. Of a node that does not answer, a finding can name only the node.
+  private func release(_ name: DataName, ifSaidIn findings: [Finding]) {
+    guard let place = place(of: name) else { return }
+    let namesNode = findings.contains { $0.kind == .dataMissing && place.machine.names.contains($0.node ?? "") }
+    if mentions(findings, [.dataLeftBehind], place) || namesNode && !place.machine.isConnected {
+      account.entries[name] = nil
+    }
   }
 
   // MARK: Deletions
@@ -243,6 +239,16 @@ extension DataJudge {
     }
   }
 
+  func machine(for choice: PathChoice, among candidates: [ModelMachine]) -> ModelMachine? {
+    let stack = String(choice.service.prefix { $0 != "_" })
+    let own = ["\(choice.service).\(max(choice.slot, 1))", stack].map {
+      DataName(kind: .path, scope: $0, text: choice.path)
+    }
+    let related = account.entries.keys.filter { own.contains(where: $0.overlaps) }.sorted { "\($0)" < "\($1)" }
+    let names = choice.path == DataMount.device ? [.volume("\(stack)_device")] : own + related
+    return names.compactMap { place(of: $0)?.machine }.first { machine in candidates.contains { $0 === machine } }
+  }
+
   /// The operator has deleted or released a record.
   /// - Parameter directory: what it named, if that stays on the disk.
   func noteGivenUp(_ volume: String, at directory: String?, on node: NodeID?) {
@@ -299,7 +305,7 @@ extension DataJudge {
   }
 
   /// A name keeps its newest data, as far as the nodes that answer can tell which that is.
-  func noteRestore(to backup: DataAccount) {
+  func noteRestore(to backup: DataAccount, _ findings: [Finding]) {
     hasRestored = true
     account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
     let entries = account.entries
@@ -315,7 +321,7 @@ extension DataJudge {
       let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
       let wasShared = name.kind == .path && name != ofStack && entries[ofStack]?.marker == entry.marker
       let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
-      if isUndone || isUntold || isUnplaced { account.entries[name] = nil }
+      if isUndone || isUntold || isUnplaced { release(name, ifSaidIn: findings) }
     }
     for (stack, generation) in account.generations where backup.generations[stack] != generation {
       account.generations[stack] = generation + 1

@@ -3,9 +3,10 @@ import ClusterModel
 @testable import ClusterStore
 @testable import Orchestration
 
-/// Checks the three rules of docs/design/data.md against what containers find in their directories.
+/// Checks the rules of docs/design/data.md against what containers find in their directories.
 ///
-/// Of the store it reads only the services and their tasks. This file has the checks of what happens on the machines.
+/// Of the store it reads only the nodes, the services and their tasks, and of a finding never the text. It accepts two
+/// exceptions: data that a finding says is left behind (`release`), and a wait whose findings are true (`checkWait`).
 final class DataJudge {
   struct Place {
     let machine: ModelMachine
@@ -15,6 +16,11 @@ final class DataJudge {
     let isHidden: Bool
 
     var isInReach: Bool { machine.isConnected && !isHidden && copy?.deletedAt == nil }
+
+    func isNamed(by finding: Finding) -> Bool {
+      guard machine.names.contains(finding.node ?? "") else { return false }
+      return finding.path.isEmpty ? finding.object.name == copy?.name : finding.path.overlaps(path: directory)
+    }
   }
 
   let machines: [ModelMachine]
@@ -33,12 +39,10 @@ final class DataJudge {
   var splitScopes: Set<String> = []
   /// Services that have not been deployed since a machine changed its name. Only a deploy follows it.
   var awaitingDeploy: Set<String> = []
-  /// Services that were told to release data of a removed node.
-  var toldToRelease: Set<String> = []
-  /// Services that were told that their constraints exclude the node of their data.
-  var toldOfConstraint: Set<String> = []
   /// The services that have started with each name.
   var users: [DataName: Set<ServiceID>] = [:]
+  /// What a restore of volumes has said that it could not bring along.
+  var stranded: [Finding] = []
   var hasRestored = false
   /// The operator has undeleted or adopted a volume.
   var hasReturnedData = false
@@ -112,7 +116,7 @@ final class DataJudge {
     let isTaken = !isOnlyData || !task.spec.placement.constraints.isEmpty || hasReturnedVolume(of: use, on: task.nodeID)
     let hasReason = entry.wasOutOfReach || isTaken
     guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
-    if task.volumeNote.isEmpty { throw DataViolation(.said, "\(text), and has no note of that") }
+    if !mentions(task.dataFindings, [.dataLeftBehind], place(of: entry.marker)) { throw DataViolation(.said, "\(text), and has no note of that") }
   }
 
   private func hasReturnedVolume(of use: DataUse, on node: NodeID?) -> Bool {
@@ -182,7 +186,6 @@ final class DataJudge {
     let isWhole = machines.allSatisfy { $0.isConnected && $0.disk.unmounted == nil }
     if isWhole, view.operations.allSatisfy(\.isFinished) { account.permits = [:] }
     for service in view.services.sorted(by: { $0.spec.name < $1.spec.name }) where isWhole {
-      if awaitingDeploy.contains(service.spec.name) { continue }
       try checkProgress(of: service, view)
       for machine in machines {
         for container in machine.containers where container.isRunning && container.task.serviceID == service.id {
@@ -201,32 +204,36 @@ final class DataJudge {
     let waiting = tasks.filter { !running.contains($0.id) }.sorted { $0.displayName < $1.displayName }
     let isComplete = tasks.count == service.spec.mode.replicas ?? allowed.count
     if waiting.isEmpty, isComplete || allowed.isEmpty { return }
-    guard let task = waiting.first else { throw DataViolation(.progress, "\(name) has \(tasks.count) tasks") }
-    if task.status.message.isEmpty { throw DataViolation(.said, "\(task.displayName) does not say why it waits") }
-    let names = uses(of: task).map(\.name)
-    // A backup may name data that has been deleted since.
-    if hasRestored, names.contains(where: { account.entries[$0] == nil }) { return }
-    let hasDeleted = task.status.message.hasPrefix("the data of volume \(task.displayName)-")
-    let isElsewhere = names.contains { $0.kind == .anonymous && place(of: $0)?.machine.id != task.nodeID }
-    if hasRestored, hasDeleted, isElsewhere { return }
-    // A volume that the operator has brought back may be on another node than a path that is new.
-    let isApart = task.status.message.contains("bring them together") && names.contains { account.entries[$0] == nil }
-    if hasReturnedData, isApart { return }
-    // Only the operator knows which node is a removed one, if several have the directory and none has noted it.
-    let isAmbiguous = names.contains { $0.text.hasSuffix("device") || account.entries[$0] == nil }
-    if isAmbiguous, toldToRelease.contains(name), task.status.message.hasSuffix("was removed") { return }
-    // Data that the account does not follow may hold the task on an excluded node.
-    let isSplit = account.splitPaths.contains { path in names.contains { $0.text.overlaps(path: path.text) } }
-    let isFromBeforeUseLocal = names.contains {
-      $0.kind == .relative && $0.scope != "\($0.project)/\(account.generations[String($0.project), default: 0])"
+    if waiting.isEmpty { throw DataViolation(.progress, "\(name) has \(tasks.count) tasks") }
+    for task in waiting { try checkWait(of: task, allowed: allowed) }
+  }
+
+  /// The task has to name data that is out of reach, or that the operator has to bring to one allowed node.
+  private func checkWait(of task: ClusterTask, allowed: [ModelMachine]) throws {
+    let violation = DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
+    if let container = machines.flatMap(\.containers).first(where: { $0.task.id == task.id }) {
+      // With every disk mounted, only a restored store can name data that its node does not have.
+      guard container.obstacle == .missingData, hasRestored else { throw violation }
+      return
     }
-    let isUnfollowed = isFromBeforeUseLocal || names.contains { account.entries[$0] == nil }
-    let isUnknown = isSplit || isUnfollowed && toldOfConstraint.contains(name)
-    if isUnknown, task.status.message.contains(": constraint ") { return }
-    let held = uses(of: task).filter { !$0.mayStayBehind }.map(\.name)
-    let homes = account.entries.keys.filter { held.contains(where: $0.overlaps) }.compactMap { place(of: $0)?.machine }
-    guard allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) else { return }
-    throw DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
+    let places = uses(of: task).compactMap { place(of: $0.name) }
+    var homes: [ModelMachine] = []
+    for finding in task.dataFindings where finding.kind == .dataMissing {
+      guard let machine = machines.first(where: { $0.id == finding.node }) else {
+        // Its node was removed. A deploy has to follow the machine, if that has noted the data.
+        let isEvident = places.contains { $0.isNamed(by: finding) && $0.directory != DataMount.device }
+        if isEvident, !awaitingDeploy.contains(task.serviceName) { throw violation }
+        return
+      }
+      if stranded.contains(where: { $0.object == finding.object && $0.node == finding.node }) { return }
+      homes.append(machine)
+    }
+    let isApart = homes.contains { $0 !== homes.first }
+    if allowed.contains(where: { machine in homes.allSatisfy { $0 === machine } }) { throw violation }
+    // Warren itself must not put a slot's data on two nodes.
+    if isApart, !hasReturnedData, !hasRestored, places.allSatisfy({ $0.machine === places.first?.machine }) {
+      throw violation
+    }
   }
 
   /// A reader sees what a service of its stack writes.

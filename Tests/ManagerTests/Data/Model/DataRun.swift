@@ -23,6 +23,7 @@ struct DataRun {
       do {
         try step.perform(on: cluster)
         try cluster.judge.checkDisks()
+        if case .wait = step { try cluster.checkGroups() }
         performed.append(step)
       } catch let error as WarrenError {
         cluster.trace.append("    refused: \(error)")

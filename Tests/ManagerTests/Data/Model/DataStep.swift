@@ -51,7 +51,7 @@ enum DataStep: Hashable {
     }
     switch self {
     case .deploy(let file, let client, let prunes, let usesLocal):
-      try cluster.deploy(file, from: client, prunes: prunes, usesLocal: usesLocal)
+      try cluster.choosingPaths { try cluster.deploy(file, from: client, prunes: prunes, usesLocal: usesLocal) }
     case .rollBackStack(let stack): try cluster.rollBack(stack: stack)
     case .deleteStack(let stack, let withVolumes, let now):
       try cluster.delete(stack: stack, withVolumes: withVolumes, now: now)

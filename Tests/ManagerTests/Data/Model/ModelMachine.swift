@@ -6,6 +6,8 @@ import ClusterModel
 
 /// A worker, as far as data is concerned. It follows `Agent`, `PathGuard` and `VolumeDirectories`.
 final class ModelMachine {
+  enum Obstacle { case writer, missingData }
+
   struct Container {
     var task: ClusterTask
     /// By target: the directory on the machine. Empty until it first starts.
@@ -14,7 +16,7 @@ final class ModelMachine {
     var markers: [String: Marker] = [:]
     var starts = 0
     var isRunning = false
-    var obstacle = ""
+    var obstacle: Obstacle?
     /// Set once it is no longer wanted.
     var ticksToStop: Int?
   }
@@ -56,8 +58,8 @@ final class ModelMachine {
     for index in containers.indices where !containers[index].isRunning {
       var container = containers[index]
       guard isConnected || container.starts > 0 else { continue }
-      container.obstacle = obstacle(to: container) ?? ""
-      if container.obstacle.isEmpty {
+      container.obstacle = obstacle(to: container)
+      if container.obstacle == nil {
         mount(&container)
         try started(&container)
         container.starts += 1
@@ -90,7 +92,7 @@ final class ModelMachine {
     if let container = containers.first(where: { $0.task.id == task.id }) {
       if container.ticksToStop != nil { return nil }
       status.state = container.isRunning ? .running : .waiting
-      status.message = container.obstacle
+      status.message = container.obstacle.map { "\($0)" } ?? ""
       if status.state < task.status.state { status.attempt += 1 }
       if container.starts > 0 {
         status.hasMountedVolumes = true
@@ -104,7 +106,7 @@ final class ModelMachine {
     return StatusReport(node: id, update: TaskStatusUpdate(taskID: task.id, status: status))
   }
 
-  private func obstacle(to container: Container) -> String? {
+  private func obstacle(to container: Container) -> Obstacle? {
     let task = container.task
     for old in containers where old.ticksToStop != nil && bug != .doesNotWaitForWriters {
       let own = Self.writtenPaths(of: task)
@@ -113,20 +115,20 @@ final class ModelMachine {
         task.volumes.contains { old.task.uses(data: $0.dataID) }
         || old.task.volumes.contains { task.uses(data: $0.dataID) }
       let isSuccessor = old.task.displayName == task.displayName && (!task.volumes.isEmpty || task.isPinned)
-      if sharesPath || sharesVolume || isSuccessor { return "waiting for \(old.task.displayName) to stop" }
+      if sharesPath || sharesVolume || isSuccessor { return .writer }
     }
     let wasMounted = container.starts > 0 || task.status.hasMountedVolumes
     for binding in task.paths where bug != .makesMissingPaths {
       let hadData = !binding.isNew || wasMounted || disk.notes.contains { $0.dataID == binding.dataID }
       if hadData, disk.isMissing(binding.path, notedAs: binding.dataID) {
-        return "\(binding.path) had data and is missing"
+        return .missingData
       }
     }
     for binding in Self.bindings(of: task) where binding.options.isEmpty {
       let copy = disk.copy(binding.dataID)
-      if copy?.deletedAt != nil { return "the data of volume \(binding.name) is in this node's trash" }
+      if copy?.deletedAt != nil { return .missingData }
       guard copy == nil, !binding.isNew || wasMounted, bug != .makesMissingVolumes else { continue }
-      return "the data of volume \(binding.name) is not on this node"
+      return .missingData
     }
     return nil
   }

@@ -1,0 +1,27 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+
+@testable import Manager
+
+extension DataCluster {
+  /// What a backup saves as one moment is what a restore brings back together, and a failover does not divide it.
+  func checkGroups() throws {
+    let graph = DataGraph(view)
+    let items = BackupCoverage(view).entries.filter { $0.exclusion == nil }.map(\.item)
+    for item in items {
+      let saved = items.filter { $0.group == item.group }.map(\.volume)
+      let restored = graph.sameMoment(as: [item.volume]).records.filter { record in
+        record.nodeID == item.volume.nodeID && items.contains { $0.volume.id == record.id }
+      }
+      guard Set(saved.map(\.id)) == Set(restored.map(\.id)) else {
+        throw DataViolation(.groups, "\(saved.map(\.name)) are saved together, but \(restored.map(\.name)) restored")
+      }
+      guard item.volume.obstacleToStandby == nil else { continue }
+      let failover = StandbyPlacement([item.volume], graph: graph, in: view).records.map(\.id)
+      for record in saved where record.obstacleToStandby == nil && !failover.contains(graph.outermost(record).id) {
+        throw DataViolation(.groups, "\(item.volume.name) would fail over without \(record.name)")
+      }
+    }
+  }
+}
