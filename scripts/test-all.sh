@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated mutants faults containerd standin e2e compose upgrade release lima package clone vm"
+all="test generated standin release e2e mutants containerd faults compose upgrade lima package clone vm"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 seed=$(commit_seed)
@@ -15,16 +15,7 @@ seed=$(commit_seed)
 wants() { [[ " ${parts[*]} " =~ \ ($1)\  ]]; }
 
 need_released() { build_once "build-$1" test/compatibility/released-binary.sh "$1"; }
-# The release build takes longest, so it begins beside the scenarios, which mostly wait.
-start_release() {
-  [ -n "${built[build-release]:-}" ] || start_idle build-release make --no-print-directory build
-  built[build-release]=yes
-}
-need_release() {
-  start_release
-  await build-release
-  stop_if_failed
-}
+need_release() { build_once build-release make --no-print-directory build; }
 
 generated_checksums() {
   find Sources \( -name '*.pb.swift' -o -name '*.grpc.swift' \) -print0 | sort -z | xargs -0r sha256sum
@@ -43,14 +34,16 @@ purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
 if wants 'e2e|compose|package'; then purposes+=(conda); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
-for part in "${parts[@]}"; do
+# In the order of $all: the first four need the machine to themselves, and the rest run beside e2e, which mostly waits.
+for part in $all; do
+  wants "$part" || continue
   case $part in
     test) step test scripts/test.sh ;;
     generated) step generated check_generated_code ;;
     mutants)
-      step mutants-raft scripts/sim.sh mutants 2000
-      step mutants-rollouts scripts/sim.sh rollout-mutants 2000
-      step mutants-leases scripts/sim.sh lease-mutants 50000
+      # The simulators use virtual time, so load cannot change their result.
+      start_idle mutants bash -ec \
+        'scripts/sim.sh mutants 2000; scripts/sim.sh rollout-mutants 2000; scripts/sim.sh lease-mutants 50000'
       ;;
     standin)
       step standin-conformance test/lima/standin/conformance.sh
@@ -58,17 +51,16 @@ for part in "${parts[@]}"; do
       step standin-setup-builds test/lima/standin/setup-builds.sh
       ;;
     e2e)
-      need_debug
+      need_release
       required browser scripts/dependencies.sh browser
       need_released 0.2.0
-      if wants 'release|lima|package|clone|vm'; then start_release; fi
-      step e2e test/e2e/run.sh --test-all "$staged/warren"
+      start e2e test/e2e/run.sh --test-all bin/warren
       ;;
     compose)
-      need_debug
+      need_release
       step compose-docker test/comparison/run.sh docker
-      step compose-warren test/comparison/run.sh "$staged/warren"
-      step compose-docker-builds env BUILDER=docker test/comparison/run.sh "$staged/warren" test/comparison/builds/*
+      step compose-warren test/comparison/run.sh bin/warren
+      step compose-docker-builds env BUILDER=docker test/comparison/run.sh bin/warren test/comparison/builds/*
       ;;
     faults)
       need_faults
@@ -80,10 +72,10 @@ for part in "${parts[@]}"; do
       for version in 1.7 2 crun; do step "containerd-$version" scripts/test-containerd-versions.sh "$version"; done
       ;;
     upgrade)
-      need_debug
+      need_release
       for release in test/compatibility/releases/*; do
         need_released "${release##*/}"
-        step "upgrade-${release##*/}" test/compatibility/upgrade.sh "$staged/warren" "${release##*/}"
+        step "upgrade-${release##*/}" test/compatibility/upgrade.sh bin/warren "${release##*/}"
       done
       ;;
     release)
@@ -110,4 +102,6 @@ for part in "${parts[@]}"; do
       ;;
   esac
 done
+await e2e
+await mutants
 conclude
