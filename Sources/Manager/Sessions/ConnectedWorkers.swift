@@ -23,7 +23,7 @@ package final class ConnectedWorkers: Sendable {
   /// A number for a session that is about to begin: of two of a node the later one counts.
   func newSession() -> UInt64 { table.withLockedValue { $0.nextNumber() } }
 
-  /// A session has begun; what is yielded has to be sent over it. It ends when the stream does.
+  /// A session has begun; what is yielded has to be sent over it. Call `disconnect` when it ends.
   func connect(_ node: NodeID, session: UInt64) -> Messages {
     let (messages, sink) = Messages.makeStream()
     let failed = table.withLockedValue { $0.connect(node, session: session, sink) }
@@ -32,11 +32,12 @@ package final class ConnectedWorkers: Sendable {
       return messages
     }
     for continuation in failed { continuation.resume(throwing: Self.lost(node)) }
-    sink.onTermination = { [weak self] _ in self?.disconnect(node, session: session) }
     return messages
   }
 
-  private func disconnect(_ node: NodeID, session: UInt64) {
+  /// Never call it from a cancellation handler of the session, such as `onTermination`. That holds the task's lock,
+  /// which the table needs, under its own lock, to yield a message.
+  func disconnect(_ node: NodeID, session: UInt64) {
     let failed = table.withLockedValue { $0.disconnect(node, session: session) }
     for continuation in failed { continuation.resume(throwing: Self.lost(node)) }
   }

@@ -90,9 +90,14 @@ struct HostedSession: Sendable {
         }
       }
       group.addTask { for await (request, number) in requests { try await answer(request, number) } }
-      group.addTask { for await message in workers.connect(peer, session: session) { try await response.write(message) } }
       group.addTask {
-        for await list in managers.lists() { try await response.write(.with { $0.managers.managers = list.map(\.wire) }) }
+        defer { workers.disconnect(peer, session: session) }
+        for await message in workers.connect(peer, session: session) { try await response.write(message) }
+      }
+      group.addTask {
+        try await managers.follow { list in
+          try await response.write(.with { $0.managers.managers = list.map(\.wire) })
+        }
       }
       // The first to end ends all; only the worker and the dispatcher end by themselves.
       try await group.next()

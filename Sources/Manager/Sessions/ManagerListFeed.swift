@@ -19,8 +19,8 @@ package final class ManagerListFeed: Service {
     state = NIOLockedValueBox(State(list: store.view.managerAddresses))
   }
 
-  /// The list as it is, then as it becomes; only the latest matters. Ends with the reader.
-  func lists() -> AsyncStream<[ManagerAddress]> {
+  /// Sends the current list, and the latest after each change, until the task is cancelled.
+  func follow(_ send: ([ManagerAddress]) async throws -> Void) async rethrows {
     let (stream, continuation) = AsyncStream<[ManagerAddress]>.makeStream(bufferingPolicy: .bufferingNewest(1))
     let reader = state.withLockedValue { state in
       state.lastReader += 1
@@ -28,10 +28,9 @@ package final class ManagerListFeed: Service {
       continuation.yield(state.list)
       return state.lastReader
     }
-    continuation.onTermination = { [weak self] _ in
-      _ = self?.state.withLockedValue { $0.readers.removeValue(forKey: reader) }
-    }
-    return stream
+    // Not in `onTermination`: cancellation calls that with the task's lock held, which `tell` needs under our lock.
+    defer { state.withLockedValue { $0.readers[reader] = nil } }
+    for await list in stream { try await send(list) }
   }
 
   /// Follows the store until it closes or the task is cancelled.
@@ -39,7 +38,7 @@ package final class ManagerListFeed: Service {
     await cancelWhenGracefulShutdown { await self.store.follow(\.concernsNodes) { self.tell($0.managerAddresses) } }
   }
 
-  private func tell(_ list: [ManagerAddress]) {
+  func tell(_ list: [ManagerAddress]) {
     state.withLockedValue { state in
       if state.list == list { return }
       state.list = list
