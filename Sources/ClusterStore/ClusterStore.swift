@@ -121,10 +121,12 @@ package final class ClusterStore: Sendable {
   ///
   /// A reader has to `consume` the view before it waits for changes: it would keep all objects as they were, also those that are deleted, for as
   /// long as it waits.
-  /// - Parameter isOfInterest: a reader is woken for such changes only.
-  package func watch(_ isOfInterest: @escaping @Sendable (StoreEvent) -> Bool = { _ in true }) -> (view: StoreView, changes: StoreWatch) {
-    let watch = StoreWatch(limit: watchLimit, isOfInterest: isOfInterest)
+  /// - Parameter filter: an event is delivered, whole, if one of its changes matches.
+  package func watch(_ filter: StoreFilter = .matching { _ in true }) -> (view: StoreView, changes: StoreWatch) {
+    let watch = StoreWatch(limit: watchLimit, filter: filter)
     let view = state.withLockedValue { state in
+      // An idle store publishes nothing, so dropped watches would pile up.
+      state.watches.removeAll { $0.watch == nil }
       state.watches.append(WeakWatch(watch: watch))
       return state.view
     }

@@ -24,10 +24,7 @@ struct StoreCensus: Sendable, Equatable {
       Self.move(&tasks, from: old?.status.state, to: new?.status.state)
       unready += Self.unready(new) - Self.unready(old)
     case .node(let old, let new): Self.move(&nodes, from: old?.state, to: new?.state)
-    case .certificate, .acmeAccount: break
-    case .backupDestination, .backupRecord, .standbyGroup: break
-    case .cluster, .token, .secret, .secretValue, .volume, .network, .stack, .stackDeploy, .operation, .request: break
-    case .image, .alert: break
+    default: break
     }
   }
 

@@ -100,14 +100,14 @@ extension Cluster: StoreObject {
 
 extension ClusterNode: StoreObject {
   package static let objectKind = StoreObjectKind.node
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.nodeTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.nodes }
   package static func change(old: Self?, new: Self?) -> StoreChange { .node(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .node(object.wire) }
 }
 
 extension ClusterService: StoreObject {
   package static let objectKind = StoreObjectKind.service
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.serviceTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.services }
   package static func change(old: Self?, new: Self?) -> StoreChange { .service(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .service(object.wire) }
   package var uniqueKeys: [String] {
@@ -124,7 +124,7 @@ extension ClusterService: StoreObject {
 
 extension ClusterTask: StoreObject {
   package static let objectKind = StoreObjectKind.task
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.taskTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.tasks }
   package static func change(old: Self?, new: Self?) -> StoreChange { .task(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .task(object.wire) }
 
@@ -136,14 +136,14 @@ extension ClusterTask: StoreObject {
 
 extension JoinToken: StoreObject {
   package static let objectKind = StoreObjectKind.token
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.tokenTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.tokens }
   package static func change(old: Self?, new: Self?) -> StoreChange { .token(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .token(object.wire) }
 }
 
 extension ClusterSecret: StoreObject {
   package static let objectKind = StoreObjectKind.secret
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secretTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secrets }
   package static func change(old: Self?, new: Self?) -> StoreChange { .secret(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .secret(object.wire) }
   package var uniqueKeys: [String] { ["\(kind)/\(name.lowercased())"] }
@@ -152,7 +152,7 @@ extension ClusterSecret: StoreObject {
 
 extension SecretValue: StoreObject {
   package static let objectKind = StoreObjectKind.secretValue
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secretValueTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secretValues }
   package static func change(old: Self?, new: Self?) -> StoreChange { .secretValue(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .secretValue(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .secrets }
@@ -168,7 +168,7 @@ extension StandbyGroup: StoreObject {
 
 extension ClusterVolume: StoreObject {
   package static let objectKind = StoreObjectKind.volume
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumeTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumes }
   package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
@@ -202,7 +202,7 @@ extension BackupDestination: StoreObject {
 
 extension ClusterNetwork: StoreObject {
   package static let objectKind = StoreObjectKind.network
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.networkTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.networks }
   package static func change(old: Self?, new: Self?) -> StoreChange { .network(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .network(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
@@ -211,7 +211,7 @@ extension ClusterNetwork: StoreObject {
 
 extension ImageRecord: StoreObject {
   package static let objectKind = StoreObjectKind.image
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.imageTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.images }
   package static func change(old: Self?, new: Self?) -> StoreChange { .image(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .image(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
@@ -219,7 +219,7 @@ extension ImageRecord: StoreObject {
 
 extension AlertReceiver: StoreObject {
   package static let objectKind = StoreObjectKind.alert
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertReceivers }
   package static func change(old: Self?, new: Self?) -> StoreChange { .alert(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .alertReceiver(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
@@ -245,7 +245,7 @@ extension IngressCertificate: StoreObject {
 
 extension ClusterStack: StoreObject {
   package static let objectKind = StoreObjectKind.stack
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stacks }
   package static func change(old: Self?, new: Self?) -> StoreChange { .stack(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stack(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .operations }
@@ -253,7 +253,7 @@ extension ClusterStack: StoreObject {
 
 extension StackDeploy: StoreObject {
   package static let objectKind = StoreObjectKind.stackDeploy
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeployTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeploys }
   package static func change(old: Self?, new: Self?) -> StoreChange { .stackDeploy(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stackDeploy(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .operations }
@@ -261,7 +261,7 @@ extension StackDeploy: StoreObject {
 
 extension ClusterOperation: StoreObject {
   package static let objectKind = StoreObjectKind.operation
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operationTable }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operations }
   package static func change(old: Self?, new: Self?) -> StoreChange { .operation(old: old, new: new) }
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .operation(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {

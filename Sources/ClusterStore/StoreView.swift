@@ -7,24 +7,25 @@ package struct StoreView: Sendable, Equatable {
   package var index: LogIndex = 0
 
   package internal(set) var clusterTable = StoreTable<Cluster>()
-  package internal(set) var nodeTable = StoreTable<ClusterNode>()
-  package internal(set) var serviceTable = StoreTable<ClusterService>()
-  package internal(set) var taskTable = StoreTable<ClusterTask>()
-  package internal(set) var tokenTable = StoreTable<JoinToken>()
-  package internal(set) var secretTable = StoreTable<ClusterSecret>()
-  package internal(set) var secretValueTable = StoreTable<SecretValue>()
-  package internal(set) var volumeTable = StoreTable<ClusterVolume>()
+  package internal(set) var nodes = StoreTable<ClusterNode>()
+  package internal(set) var services = StoreTable<ClusterService>()
+  package internal(set) var tasks = StoreTable<ClusterTask>()
+  package internal(set) var tokens = StoreTable<JoinToken>()
+  package internal(set) var secrets = StoreTable<ClusterSecret>()
+  package internal(set) var secretValues = StoreTable<SecretValue>()
+  package internal(set) var volumes = StoreTable<ClusterVolume>()
   package internal(set) var standbyGroups = StoreTable<StandbyGroup>()
   package internal(set) var backupDestinations = StoreTable<BackupDestination>()
   package internal(set) var backupRecords = StoreTable<BackupRecord>()
-  package internal(set) var networkTable = StoreTable<ClusterNetwork>()
-  package internal(set) var alertTable = StoreTable<AlertReceiver>()
+  /// Without `default`.
+  package internal(set) var networks = StoreTable<ClusterNetwork>()
+  package internal(set) var alertReceivers = StoreTable<AlertReceiver>()
   package internal(set) var certificates = StoreTable<IngressCertificate>()
   package internal(set) var acmeAccounts = StoreTable<ACMEAccount>()
-  package internal(set) var imageTable = StoreTable<ImageRecord>()
-  package internal(set) var stackTable = StoreTable<ClusterStack>()
-  package internal(set) var stackDeployTable = StoreTable<StackDeploy>()
-  package internal(set) var operationTable = StoreTable<ClusterOperation>()
+  package internal(set) var images = StoreTable<ImageRecord>()
+  package internal(set) var stacks = StoreTable<ClusterStack>()
+  package internal(set) var stackDeploys = StoreTable<StackDeploy>()
+  package internal(set) var operations = StoreTable<ClusterOperation>()
   package internal(set) var requestTable = StoreTable<RequestRecord>()
 
   var tasksByService = StoreIndex<ServiceID, TaskID>()
@@ -41,57 +42,42 @@ extension StoreView {
   /// Nil before `warren cluster init` has stored it.
   package var cluster: Cluster? { clusterTable.first }
 
-  package func node(_ id: NodeID) -> ClusterNode? { nodeTable[id] }
-  package var nodes: StoreTable<ClusterNode> { nodeTable }
+  package func node(_ id: NodeID) -> ClusterNode? { nodes[id] }
 
-  package var images: StoreTable<ImageRecord> { imageTable }
-
-  package func service(_ id: ServiceID) -> ClusterService? { serviceTable[id] }
+  package func service(_ id: ServiceID) -> ClusterService? { services[id] }
   /// Without regard to case.
-  package func service(named name: String) -> ClusterService? { serviceTable.named(name) }
-  package func service(withVirtualIP address: IPv4Address) -> ClusterService? { serviceTable.named(ClusterService.key(of: address)) }
-  package func service(withMeshPort port: PublishedPort) -> ClusterService? { serviceTable.named(ClusterService.key(of: port)) }
-  package var services: StoreTable<ClusterService> { serviceTable }
+  package func service(named name: String) -> ClusterService? { services.named(name) }
+  package func service(withVirtualIP address: IPv4Address) -> ClusterService? { services.named(ClusterService.key(of: address)) }
+  package func service(withMeshPort port: PublishedPort) -> ClusterService? { services.named(ClusterService.key(of: port)) }
 
-  package func task(_ id: TaskID) -> ClusterTask? { taskTable[id] }
-  package var tasks: StoreTable<ClusterTask> { taskTable }
+  package func task(_ id: TaskID) -> ClusterTask? { tasks[id] }
   package func tasksAndRuns(ofService id: ServiceID) -> [ClusterTask] {
-    tasksByService[id].compactMap { taskTable[$0] }
+    tasksByService[id].compactMap { tasks[$0] }
   }
   /// Those of its slots.
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run == nil } }
   package func runs(ofService id: ServiceID) -> [ClusterTask] { tasksAndRuns(ofService: id).filter { $0.run != nil } }
   /// Every task placed on the node, whatever its state.
-  package func tasks(onNode id: NodeID) -> [ClusterTask] { tasksByNode[id].compactMap { taskTable[$0] } }
+  package func tasks(onNode id: NodeID) -> [ClusterTask] { tasksByNode[id].compactMap { tasks[$0] } }
 
-  package func token(_ id: Identifier<JoinToken>) -> JoinToken? { tokenTable[id] }
-  package var tokens: StoreTable<JoinToken> { tokenTable }
+  package func token(_ id: Identifier<JoinToken>) -> JoinToken? { tokens[id] }
 
-  package func secret(_ id: Identifier<ClusterSecret>) -> ClusterSecret? { secretTable[id] }
-  package func secret(_ kind: ClusterSecret.Kind, named name: String) -> ClusterSecret? { secretTable.named("\(kind)/\(name)") }
-  package var secrets: StoreTable<ClusterSecret> { secretTable }
-  package func secretValue(_ id: SecretValue.ID) -> SecretValue? { secretValueTable[id] }
-  package var secretValues: StoreTable<SecretValue> { secretValueTable }
+  package func secret(_ id: Identifier<ClusterSecret>) -> ClusterSecret? { secrets[id] }
+  package func secret(_ kind: ClusterSecret.Kind, named name: String) -> ClusterSecret? { secrets.named("\(kind)/\(name)") }
+  package func secretValue(_ id: SecretValue.ID) -> SecretValue? { secretValues[id] }
 
-  package func volume(_ id: Identifier<ClusterVolume>) -> ClusterVolume? { volumeTable[id] }
-  package func volume(named name: String) -> ClusterVolume? { volumeTable.named(name) }
-  package var volumes: StoreTable<ClusterVolume> { volumeTable }
+  package func volume(_ id: Identifier<ClusterVolume>) -> ClusterVolume? { volumes[id] }
+  package func volume(named name: String) -> ClusterVolume? { volumes.named(name) }
 
   /// Without regard to case.
-  package func network(named name: String) -> ClusterNetwork? { networkTable.named(name) }
-  /// Without `default`.
-  package var networks: StoreTable<ClusterNetwork> { networkTable }
+  package func network(named name: String) -> ClusterNetwork? { networks.named(name) }
 
-  package func alertReceiver(_ id: AlertReceiver.ID) -> AlertReceiver? { alertTable[id] }
-  package func alertReceiver(named name: String) -> AlertReceiver? { alertTable.named(name) }
-  package var alertReceivers: StoreTable<AlertReceiver> { alertTable }
+  package func alertReceiver(_ id: AlertReceiver.ID) -> AlertReceiver? { alertReceivers[id] }
+  package func alertReceiver(named name: String) -> AlertReceiver? { alertReceivers.named(name) }
 
-  package func stack(_ name: String) -> ClusterStack? { stackTable[Identifier(name)] }
-  package var stacks: StoreTable<ClusterStack> { stackTable }
-  package var stackDeploys: StoreTable<StackDeploy> { stackDeployTable }
+  package func stack(_ name: String) -> ClusterStack? { stacks[Identifier(name)] }
 
-  package func operation(_ id: OperationID) -> ClusterOperation? { operationTable[id] }
-  package var operations: StoreTable<ClusterOperation> { operationTable }
+  package func operation(_ id: OperationID) -> ClusterOperation? { operations[id] }
 
   /// The outcome of an earlier request with this id, if it is young or among the newest: see `requestLimit`.
   package func request(_ id: Identifier<RequestRecord>) -> RequestRecord? { requestTable[id] }

@@ -24,11 +24,11 @@ package final class StoreWatch: AsyncSequence, Sendable {
 
   private let state = NIOLockedValueBox(State())
   private let limit: Int
-  private let isOfInterest: @Sendable (StoreEvent) -> Bool
+  private let filter: StoreFilter
 
-  init(limit: Int, isOfInterest: @escaping @Sendable (StoreEvent) -> Bool) {
+  init(limit: Int, filter: StoreFilter) {
     self.limit = limit
-    self.isOfInterest = isOfInterest
+    self.filter = filter
   }
 
   /// Everything that happened since the last call, at least one event; empty at the end (store closed, or the reader's task cancelled).
@@ -51,7 +51,7 @@ package final class StoreWatch: AsyncSequence, Sendable {
 
   /// False when the watch has ended and need not be told of anything more.
   func deliver(_ event: StoreEvent) -> Bool {
-    let isWanted = isOfInterest(event)
+    let isWanted = event.changes.contains(where: filter.matches)
     let (reader, batch, open): (CheckedContinuation<[StoreEvent], any Error>?, [StoreEvent], Bool) = state.withLockedValue { state in
       if state.end != nil { return (nil, [], false) }
       if !isWanted { return (nil, [], true) }

@@ -18,7 +18,7 @@ extension ManagerAPI {
       follow: request.follow, tail: request.hasTail ? Int(request.tail) : nil, since: request.hasSince ? Timestamp(wire: request.since) : nil)
     _ = try await currentView()
     try await context.whileConnected {
-      let (view, changes) = store.watch()
+      let (view, changes) = store.watch([.task, .service])
       if request.service.isEmpty {
         let task = try view.findTask(request.task)
         return try await send(task, query, to: response)

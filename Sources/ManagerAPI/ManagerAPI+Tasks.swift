@@ -52,7 +52,7 @@ extension ManagerAPI {
     if let own, !request.service.isEmpty { throw Self.notOwn("tasks of a service", own) }
     _ = try await currentView()
     try await context.whileConnected {
-      let (view, changes) = store.watch()
+      let (view, changes) = store.watch([.task, .service])
       let service = request.service.isEmpty ? nil : try view.findService(request.service).id
       let isSeen: @Sendable (ClusterTask) -> Bool = { own == nil || $0.nodeID == own }
       do {

@@ -20,10 +20,7 @@ extension StoreEvent {
       case .stackDeploy(nil, let new?): [.make(new)]
       case .stack(let old?, nil): [.make(.stack, "removed", id: old.name)]
       case .operation(let old, let new?) where old?.state != new.state: [.make(new)]
-      case .certificate, .acmeAccount: []
-      case .backupDestination, .backupRecord, .standbyGroup: []
-      case .cluster, .token, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: []
-      case .alert: []
+      default: []
       }
     }.map { event in
       var event = event

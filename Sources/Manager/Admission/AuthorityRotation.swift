@@ -38,7 +38,7 @@ package struct AuthorityRotation: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      await store.follow(\.isAboutRotation) { _ in await finishIfDone() }
+      await store.follow([.node, .cluster]) { _ in await finishIfDone() }
     }
   }
 
@@ -75,8 +75,4 @@ extension NodeAdmission {
       try transaction.put(cluster)
     }
   }
-}
-
-extension StoreEvent {
-  fileprivate var isAboutRotation: Bool { changes.contains { $0.kind == .node || $0.kind == .cluster } }
 }

@@ -22,7 +22,7 @@ struct BackupLoops: Sendable {
   }
 
   private func align() async {
-    await store.follow({ $0.changes.contains(where: \.affectsBackups) }) { _ in
+    await store.follow(.matching(\.affectsBackups)) { _ in
       while !Task.isCancelled {
         do { return try await store.update(in: term) { try $0.alignBackups() } } catch { postpone(error) }
         try? await context.clock.sleep(for: Self.interval)
@@ -32,8 +32,7 @@ struct BackupLoops: Sendable {
 
   /// A cluster without destinations sets no timer.
   private func repeating(_ work: () async throws -> Void) async {
-    let isOfInterest: @Sendable (StoreEvent) -> Bool = { $0.changes.contains { $0.kind == .backupDestination } }
-    while await store.until(isOfInterest, { !$0.backupDestinations.isEmpty }) {
+    while await store.until([.backupDestination], { !$0.backupDestinations.isEmpty }) {
       do { try await work() } catch { postpone(error) }
       try? await context.clock.sleep(for: Self.interval)
     }

@@ -88,7 +88,7 @@ actor CertificateLoop {
 
   /// Returns when the certificate is deleted, or its settings change.
   private nonisolated func obsolete(_ order: StartedOrder) async -> any Error {
-    _ = await store.until({ $0.changes.contains { $0.kind != .task } }) { view in
+    _ = await store.until([.certificate, .cluster, .acmeAccount, .secret]) { view in
       view.certificates[order.certificate.id].map(view.orderInputs) != order.inputs
     }
     return OrderError(.interrupted)

@@ -28,7 +28,7 @@ struct DataUpkeep: Sendable {
   private func repeatedly(
     _ name: String, after isOfInterest: @escaping @Sendable (StoreChange) -> Bool, _ step: () async throws -> Bool
   ) async {
-    await store.follow({ $0.changes.contains(where: isOfInterest) }) { _ in
+    await store.follow(.matching(isOfInterest)) { _ in
       while !Task.isCancelled {
         do { if try await step() { return } } catch {
           if Task.isCancelled { return }

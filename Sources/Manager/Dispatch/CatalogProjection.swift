@@ -22,10 +22,7 @@ extension StoreView {
       // A proxy would send requests to it.
       case .task(let old, let new) where (new ?? old)?.run != nil: continue
       case .task(let old, let new): records = [old, new, (new ?? old).flatMap { task($0.id) }].map { $0.map(CatalogRecord.init) }
-      case .certificate, .acmeAccount: continue
-      case .backupDestination, .backupRecord, .standbyGroup: continue
-      case .cluster, .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .operation, .request: continue
-      case .image, .alert: continue
+      default: continue
       }
       if records[0] != records[1], let id = (records[0] ?? records[1])?.id { latest[id] = .some(records[2]) }
     }

@@ -6,9 +6,10 @@ extension Dispatcher {
   /// Tells workers what the store says about their tasks, until the store closes or the task is cancelled.
   func followStore() async {
     while !Task.isCancelled {
-      let (view, changes) = store.watch {
-        $0.changes.contains { ![.token, .secretValue, .backupRecord, .request].contains($0.kind) }
-      }
+      let (view, changes) = store.watch([
+        .cluster, .node, .service, .task, .secret, .volume, .network, .standbyGroup, .backupDestination, .certificate,
+        .acmeAccount,
+      ])
       for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index { sessions[node]?.sendAll(view, of: node) }
       expectAll(consume view)
       do {

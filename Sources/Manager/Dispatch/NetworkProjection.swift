@@ -17,10 +17,7 @@ struct NetworkChange {
     case .service(let old, let new): records = [old, new, new.flatMap { view.service($0.id) }].map { $0?.networkRecord }
     case .task(let old, let new): records = [old, new, new.flatMap { view.task($0.id) }].map { $0?.networkRecord }
     case .network(let old, let new): records = [old, new, new.flatMap { view.network(named: $0.name) }].map { $0?.networkRecord }
-    case .certificate, .acmeAccount: return nil
-    case .backupDestination, .backupRecord, .standbyGroup: return nil
-    case .token, .secret, .secretValue, .volume, .stack, .stackDeploy, .image, .operation, .request: return nil
-    case .alert: return nil
+    default: return nil
     }
     if records[0] == records[1] { return nil }
     (versions, latest) = (records.prefix(2).compactMap(\.self), records[2])

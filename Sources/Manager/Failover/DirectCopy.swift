@@ -52,7 +52,7 @@ struct DirectCopy {
 
   /// The services must not stay stopped until the connection between the nodes times out.
   private func lossOfTarget() async -> any Error {
-    _ = await context.store.until({ $0.changes.contains { $0.kind == .node } }) { !$0.isReady(target) }
+    _ = await context.store.until([.node]) { !$0.isReady(target) }
     return WarrenError(.unavailable, "the connection to node \(target) was lost")
   }
 }

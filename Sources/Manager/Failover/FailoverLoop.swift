@@ -19,7 +19,7 @@ struct FailoverLoop: Sendable {
 
   /// Until cancelled.
   func run() async {
-    await store.follow({ $0.changes.contains { $0.kind == .node || $0.kind == .standbyGroup } }) { _ in
+    await store.follow([.node, .standbyGroup]) { _ in
       while await pass(), (try? await context.clock.sleep(for: Self.pollInterval)) != nil {}
     }
     obstacles.withLockedValue { $0 = [:] }

@@ -118,7 +118,7 @@ struct FailoverRunner {
   }
 
   private func firstObstacle() async -> any Error {
-    _ = await store.until({ $0.changes.contains { $0.kind == .node } }) { (try? FailoverPlan(request, in: $0)) == nil }
+    _ = await store.until([.node]) { (try? FailoverPlan(request, in: $0)) == nil }
     return CancellationError()
   }
 

@@ -191,11 +191,7 @@ package struct PeerBookKeeper: Service {
       // Before that the store is as it was when this manager went off, and the book knows more. A barrier waits for a leader by itself; the
       // pause is for a log that refuses at once.
       while !Task.isCancelled, (try? await log.readBarrier()) == nil { try? await Task.sleep(for: .seconds(1)) }
-      await store.follow(\.concernsNodes) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
+      await store.follow([.node]) { book.update(from: $0.nodes, former: $0.cluster?.formerManagers ?? []) }
     }
   }
-}
-
-extension StoreEvent {
-  var concernsNodes: Bool { changes.contains { if case .node = $0 { true } else { false } } }
 }

@@ -16,7 +16,7 @@ struct OperationRunner: Sendable {
   func run() async {
     await withDiscardingTaskGroup { group in
       var begun: Set<OperationID> = []
-      await context.store.follow({ $0.changes.contains { $0.kind == .operation } }) { view in
+      await context.store.follow([.operation]) { view in
         let unfinished = Set(view.operations.filter { !$0.isFinished }.map(\.id))
         for id in unfinished.subtracting(begun) { group.addTask { await carryOut(id) } }
         begun = unfinished
@@ -93,7 +93,7 @@ struct OperationRunner: Sendable {
   }
 
   private func cancellation(of id: OperationID) async -> any Error {
-    _ = await context.store.until({ $0.changes.contains { $0.kind == .operation } }) {
+    _ = await context.store.until([.operation]) {
       $0.operation(id)?.state != .running
     }
     return CancellationError()
@@ -103,7 +103,7 @@ struct OperationRunner: Sendable {
     let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected, now: context.store.now)
     while true {
       try Task.checkCancellation()
-      let changes = context.store.watch { $0.changes.contains(where: \.mayFreeResources) }.changes
+      let changes = context.store.watch(.matching(\.mayFreeResources)).changes
       defer { changes.finish() }
       switch try await context.update({ try cleanup.advance(in: &$0) }) {
       case .advanced: break

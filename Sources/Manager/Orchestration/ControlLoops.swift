@@ -70,7 +70,7 @@ package actor ControlLoops: Service {
 
   private func followStore(_ signal: AsyncStream<Void>.Continuation) async {
     while !Task.isCancelled {
-      let (view, changes) = store.watch { $0.changes.contains(where: \.concernsControlLoops) }
+      let (view, changes) = store.watch(.matching(\.concernsControlLoops))
       agenda.begin(with: view.nodes, view.services)
       _ = consume view
       signal.yield()

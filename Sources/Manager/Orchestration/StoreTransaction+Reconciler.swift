@@ -44,10 +44,7 @@ extension StoreChange {
     case .cluster(let old, let new):
       old?.range != new?.range || old?.requestedRange != new?.requestedRange || old?.verifiesData != new?.verifiesData
     case .volume(let old, let new): old?.placement != new?.placement
-    case .certificate, .acmeAccount: false
-    case .backupDestination, .backupRecord, .standbyGroup: false
-    case .token, .secret, .secretValue, .network, .stack, .stackDeploy, .image, .operation, .request: false
-    case .alert: false
+    default: false
     }
   }
 }

@@ -38,7 +38,7 @@ struct BackupRestorer {
       try await context.pause()
     }
     report("stopping")
-    _ = await store.until({ $0.changes.contains { $0.kind == .task || $0.kind == .node } }) { view in
+    _ = await store.until([.task, .node]) { view in
       !view.tasks(affectedBy: plan).contains { view.isReady($0.nodeID) }
     }
     try Task.checkCancellation()

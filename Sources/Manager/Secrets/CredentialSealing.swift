@@ -13,7 +13,7 @@ struct CredentialSealing {
 
   /// Until cancelled.
   func run() async {
-    await store.follow({ $0.changes.contains(where: \.mayNeedSealing) }) { _ in
+    await store.follow(.matching(\.mayNeedSealing)) { _ in
       while !Task.isCancelled {
         do { return try await sealAll() } catch {
           if Task.isCancelled { return }

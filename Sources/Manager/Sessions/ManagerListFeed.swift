@@ -35,7 +35,7 @@ package final class ManagerListFeed: Service {
 
   /// Follows the store until it closes or the task is cancelled.
   package func run() async throws {
-    await cancelWhenGracefulShutdown { await self.store.follow(\.concernsNodes) { self.tell($0.managerAddresses) } }
+    await cancelWhenGracefulShutdown { await self.store.follow([.node]) { self.tell($0.managerAddresses) } }
   }
 
   func tell(_ list: [ManagerAddress]) {

@@ -12,7 +12,7 @@ struct StackAdoption {
 
   /// Until cancelled.
   func run() async {
-    await store.follow({ $0.changes.contains(where: \.concernsStacks) }) { _ in
+    await store.follow(.matching(\.concernsStacks)) { _ in
       while await !syncAll() {
         guard (try? await clock.sleep(for: .seconds(5))) != nil else { return }
       }

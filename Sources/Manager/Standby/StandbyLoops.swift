@@ -29,7 +29,7 @@ struct StandbyLoops: Sendable {
       group.addTask { await repeating { await align(silent: await poll()) } }
       group.addTask { await provideImages() }
       group.addTask {
-        await store.follow({ $0.changes.contains { $0.kind == .standbyGroup } }) { _ in monitor.track(groups) }
+        await store.follow([.standbyGroup]) { _ in monitor.track(groups) }
       }
     }
     monitor.track([])
@@ -37,8 +37,7 @@ struct StandbyLoops: Sendable {
 
   /// A cluster without standbys sets no timer.
   private func repeating(_ work: () async -> Void) async {
-    let isOfInterest: @Sendable (StoreEvent) -> Bool = { $0.changes.contains(where: \.asksForStandby) }
-    while await store.until(isOfInterest, { $0.usesStandbys }) {
+    while await store.until(.matching(\.asksForStandby), { $0.usesStandbys }) {
       await work()
       try? await clock.sleep(for: Self.interval)
     }

@@ -32,7 +32,7 @@ extension ClusterStore {
 
   /// The locked volumes, once no task uses them.
   func stoppedVolumes(_ ids: [VolumeID], lockedWith prefix: String) async throws -> [ClusterVolume] {
-    _ = await until({ $0.changes.contains { $0.kind == .task } }) {
+    _ = await until([.task]) {
       $0.tasksToStop(for: ids.compactMap($0.volume)).isEmpty
     }
     try Task.checkCancellation()

@@ -48,7 +48,7 @@ package struct ExportStop: Sendable {
   }
 
   private func awaitOperation(_ id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool) async {
-    _ = await store.until({ $0.changes.contains { $0.kind == .operation } }) { view in
+    _ = await store.until([.operation]) { view in
       view.operation(id).map { $0.isFinished || isReady($0) } ?? true
     }
   }

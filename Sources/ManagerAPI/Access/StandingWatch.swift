@@ -25,7 +25,7 @@ package struct StandingWatch: Service {
 
   package func run() async throws {
     await cancelWhenGracefulShutdown {
-      await store.follow(\.isAboutStanding) { _ in
+      await store.follow(.matching(\.isAboutStanding)) { _ in
         cutTheGone()
         transport?.cutUntrusted()
         await gate.cutUntrusted()
@@ -43,14 +43,12 @@ package struct StandingWatch: Service {
   }
 }
 
-extension StoreEvent {
+extension StoreChange {
   fileprivate var isAboutStanding: Bool {
-    changes.contains { change in
-      switch change {
-      case .cluster(let old, let new): old?.revoked != new?.revoked || old?.authority != new?.authority
-      case .node(let old, let new): old?.keys != new?.keys
-      default: false
-      }
+    switch self {
+    case .cluster(let old, let new): old?.revoked != new?.revoked || old?.authority != new?.authority
+    case .node(let old, let new): old?.keys != new?.keys
+    default: false
     }
   }
 }

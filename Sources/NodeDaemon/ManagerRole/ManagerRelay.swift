@@ -43,7 +43,7 @@ struct ManagerRelay: Service {
 
   private func followNodes(_ wake: AsyncStream<Void>.Continuation) async {
     while !Task.isCancelled {
-      let changes = store.watch { $0.changes.contains { $0.kind == .node } }.changes
+      let changes = store.watch([.node]).changes
       wake.yield()
       do {
         for try await _ in changes { wake.yield() }

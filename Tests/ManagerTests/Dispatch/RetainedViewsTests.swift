@@ -53,7 +53,7 @@ struct RetainedViewsTests {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let trace = try await Self.store("a", in: store)
-    let follower = Task { await store.follow({ _ in false }) { _ in } }
+    let follower = Task { await store.follow([]) { _ in } }
     try await eventually("it follows") { store.state.withLockedValue { !$0.watches.isEmpty } }
     try await Self.remove("a", from: store)
     try await eventually("nobody keeps it", within: .seconds(60)) { !trace.isKept }

@@ -86,10 +86,11 @@ struct StoreWatchTests {
     let store = ClusterStore { ticks.next() }
     let asked = NIOLockedValueBox<[String]>([])
     let watches = ["a", "b"].map { name in
-      store.watch { _ in
+      let filter = StoreFilter.matching { _ in
         asked.withLockedValue { $0.append(name) }
         return false
       }
+      return store.watch(filter)
     }
     _ = try store.apply(entries)
     let names = asked.withLockedValue { $0 }
@@ -122,7 +123,7 @@ struct StoreWatchTests {
   @Test func whatIsOfNoInterestWakesNobody() async throws {
     let store = ClusterStore(watchLimit: 10) { .epoch }
     let log = MemoryLog(store)
-    let (_, changes) = store.watch { $0.changes.contains { $0.kind == .node } }
+    let (_, changes) = store.watch([.node])
     for number in 0..<20 { try await store.update { try $0.put(makeService("a\(number)")) } }
     try await store.update { try $0.put(makeNode("n")) }
     #expect(try await changes.nextBatch().map(\.index) == [21], "nor does it count as unread")
@@ -167,7 +168,7 @@ struct StoreWatchTests {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     let looks = NIOLockedValueBox(0)
-    async let isThere = store.until({ $0.changes.contains { $0.kind == .service } }) { view in
+    async let isThere = store.until([.service]) { view in
       looks.withLockedValue { $0 += 1 }
       return view.service("b") != nil
     }
@@ -175,8 +176,8 @@ struct StoreWatchTests {
     try await store.update { try $0.put(makeService("a")) }
     try await store.update { try $0.put(makeService("b")) }
     #expect(await isThere)
-    #expect(await store.until({ _ in false }) { $0.service("b") != nil }, "it is so already")
-    let gaveUp = Task { await store.until({ _ in true }) { _ in false } }
+    #expect(await store.until([]) { $0.service("b") != nil }, "it is so already")
+    let gaveUp = Task { await store.until([.service]) { _ in false } }
     gaveUp.cancel()
     #expect(await !gaveUp.value)
     withExtendedLifetime(log) {}
@@ -186,6 +187,7 @@ struct StoreWatchTests {
     let store = ClusterStore { .epoch }
     let log = MemoryLog(store)
     for _ in 0..<10 { _ = store.watch() }
+    #expect(store.state.withLockedValue { $0.watches.count } == 1, "also while nothing is written")
     try await store.update { try $0.put(makeService("a")) }
     #expect(store.state.withLockedValue { $0.watches.count } == 0)
     withExtendedLifetime(log) {}
