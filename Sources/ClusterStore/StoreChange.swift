@@ -50,6 +50,12 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .request: .request
     }
   }
+
+  /// Whether it may change the level that all managers have.
+  package var changesFeatureLevel: Bool {
+    guard case .node(let old, let new) = self else { return false }
+    return old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
+  }
 }
 
 /// What one log entry changed.

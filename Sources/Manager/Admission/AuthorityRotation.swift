@@ -1,12 +1,10 @@
 package import ClusterModel
 import ClusterSecurity
 package import ClusterStore
-package import Consensus
-package import Logging
-import ServiceLifecycle
+import Logging
 
 /// Replacing the cluster's authority: begun by a person, ended by the leader when every node has shown a certificate of the new one.
-package struct AuthorityRotation: Service {
+package struct AuthorityRotation: Sendable {
   /// How far it is.
   package struct State: Sendable, Equatable {
     /// Of the authority that signs now.
@@ -26,36 +24,25 @@ package struct AuthorityRotation: Service {
     }
   }
 
-  private let store: ClusterStore
-  private let log: any ReplicatedLog
-  private let logger: Logger
+  let loops: LoopContext
 
-  package init(store: ClusterStore, log: any ReplicatedLog, logger: Logger) {
-    self.store = store
-    self.log = log
-    self.logger = logger
-  }
-
-  package func run() async throws {
-    await cancelWhenGracefulShutdown {
-      await store.follow([.node, .cluster]) { _ in await finishIfDone() }
+  /// Until cancelled.
+  func run() async {
+    await LeaderLoop("rotate-authority", in: loops).run(wakingOn: [.node, .cluster]) {
+      let pin = try await loops.store.update(in: loops.term) { try Self.finishIfDone(in: &$0) }
+      if let pin { loops.logger.info("authority.replaced", metadata: ["pin": "\(pin)"]) }
+      return .done
     }
   }
 
-  /// What fails here is tried again with the next change, or by the next leader.
-  private func finishIfDone() async {
-    guard log.leadership.isLeader, let state = try? State(store.view), state.isUnderWay, state.waitingFor.isEmpty else { return }
-    do {
-      try await store.update { transaction in
-        let state = try State(transaction.view)
-        guard state.isUnderWay, state.waitingFor.isEmpty, var cluster = transaction.view.cluster, let record = cluster.authority else { return }
-        cluster.authority = AuthorityRecord(roots: [record.roots[0]], links: [], sealedKey: record.sealedKey)
-        try transaction.put(cluster)
-      }
-      logger.info("authority.replaced", metadata: ["pin": "\(state.pin)"])
-    } catch {
-      logger.warning("authority.not-replaced", metadata: ["error": "\(error)"])
-    }
+  /// - Returns: the pin of the new authority, if the old one was dropped.
+  private static func finishIfDone(in transaction: inout StoreTransaction) throws -> String? {
+    guard var cluster = transaction.view.cluster, let record = cluster.authority else { return nil }
+    let state = try State(transaction.view)
+    guard state.isUnderWay, state.waitingFor.isEmpty else { return nil }
+    cluster.authority = AuthorityRecord(roots: [record.roots[0]], links: [], sealedKey: record.sealedKey)
+    try transaction.put(cluster)
+    return state.pin
   }
 }
 

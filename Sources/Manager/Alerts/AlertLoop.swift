@@ -6,15 +6,14 @@ import NIOConcurrencyHelpers
 /// The leader's loop that follows the conditions and sends what each `AlertOutbox` has due. Every request has its own
 /// task, so a slow receiver delays nothing else.
 actor AlertLoop {
-  private let store: ClusterStore
-  private let term: UInt64?
+  private let loops: LoopContext
   private let reader: ConditionReader
   private let sender: AlertSender
   private let confirmQuorum: @Sendable () async throws -> Void
   private let connected: @Sendable () async -> Set<NodeID>
-  private let clock: any Clock<Duration>
-  private let logger: Logger
+  private nonisolated var store: ClusterStore { loops.store }
 
+  private var hasCaughtUp = false
   private var history = ConditionHistory()
   private var outboxes: [AlertReceiver.ID: AlertOutbox] = [:]
   private var busy: Set<AlertReceiver.ID> = []
@@ -23,33 +22,31 @@ actor AlertLoop {
   ///   - confirmQuorum: a read barrier.
   ///   - connected: the workers that have a session.
   init(
-    store: ClusterStore, term: UInt64?, reader: ConditionReader, sender: AlertSender,
-    confirmQuorum: @escaping @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<NodeID>,
-    clock: any Clock<Duration> = .continuous, logger: Logger
+    loops: LoopContext, reader: ConditionReader, sender: AlertSender,
+    confirmQuorum: @escaping @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<NodeID>
   ) {
-    self.store = store
-    self.term = term
+    self.loops = loops
     self.reader = reader
     self.sender = sender
     self.confirmQuorum = confirmQuorum
     self.connected = connected
-    self.clock = clock
-    self.logger = logger
   }
 
   /// Until cancelled.
   func run() async {
     await withDiscardingTaskGroup { group in
-      var hasCaughtUp = false
-      while true {
+      await LeaderLoop("send-alerts", in: loops, retryDelay: .seconds(2)).run {
         // A pass reads every task, so a large cluster gets fewer passes.
         let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
-        do { try await clock.sleep(for: step) } catch { break }
-        // The view must have all that earlier leaders recorded as sent.
-        if !hasCaughtUp { hasCaughtUp = (try? await confirmQuorum()) != nil }
-        guard hasCaughtUp else { continue }
+        guard hasCaughtUp else {
+          // The view must have all that earlier leaders recorded as sent.
+          try await confirmQuorum()
+          hasCaughtUp = true
+          return .again(after: step)
+        }
         observe(after: step, connected: await connected())
         for id in outboxes.keys where busy.insert(id).inserted { group.addTask { await self.serve(id) } }
+        return .again(after: step)
       }
     }
     reader.onsets.withLockedValue { $0 = [:] }
@@ -80,11 +77,13 @@ actor AlertLoop {
     do {
       let sent = try await sender.send(due, to: outbox.receiver, cluster: store.view.cluster?.id)
       outboxes[id]?.delivered(sent)
-      if !sent.isEmpty { logger.info("alert.sent", metadata: ["alert": "\(name)", "conditions": "\(sent.count)"]) }
+      if !sent.isEmpty {
+        loops.logger.info("alert.sent", metadata: ["alert": "\(name)", "conditions": "\(sent.count)"])
+      }
     } catch {
       if Task.isCancelled { return }
       outboxes[id]?.failed(error, at: store.now())
-      logger.warning("alert.not-sent", metadata: ["alert": "\(name)", "reason": "\(error.reason)"])
+      loops.logger.warning("alert.not-sent", metadata: ["alert": "\(name)", "reason": "\(error.reason)"])
     }
     await save(id)
   }
@@ -95,14 +94,14 @@ actor AlertLoop {
       wanted.notices != stored.notices || wanted.failure != stored.failure
     else { return }
     do {
-      try await store.update(in: term) { transaction in
+      try await store.update(in: loops.term) { transaction in
         guard var receiver = transaction.view.alertReceiver(id) else { return }
         receiver.notices = wanted.notices
         receiver.failure = wanted.failure
         try transaction.put(receiver)
       }
     } catch {
-      logger.debug("alert.not-stored", metadata: ["alert": "\(wanted.name)", "reason": "\(error)"])
+      loops.logger.debug("alert.not-stored", metadata: ["alert": "\(wanted.name)", "reason": "\(error)"])
     }
   }
 }

@@ -1,6 +1,5 @@
 import ClusterModel
 import ClusterStore
-import Logging
 import Orchestration
 
 /// The leader's background work on backups. Nodes back up their volumes by themselves.
@@ -8,43 +7,38 @@ struct BackupLoops: Sendable {
   private static let interval = Duration.seconds(5)
 
   let context: BackupContext
-  let term: UInt64
+  let loops: LoopContext
   private var store: ClusterStore { context.store }
 
   /// Until cancelled. Each job has its own loop, because pruning can take hours.
   func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await align() }
-      group.addTask { await repeating(collectRecords) }
-      group.addTask { await repeating(saveStates) }
-      group.addTask { await repeating(prune) }
+      group.addTask { await repeating("poll-backups", collectRecords) }
+      group.addTask { await repeating("back-up-state", saveStates) }
+      group.addTask { await repeating("prune-backups", prune) }
     }
   }
 
   private func align() async {
-    await store.follow(.matching(\.affectsBackups)) { _ in
-      while !Task.isCancelled {
-        do { return try await store.update(in: term) { try $0.alignBackups() } } catch { postpone(error) }
-        try? await context.clock.sleep(for: Self.interval)
-      }
+    await LeaderLoop("plan-backups", in: loops).run(wakingOn: .matching(\.affectsBackups)) {
+      try await store.update(in: loops.term) { try $0.alignBackups() }
+      return .done
     }
   }
 
   /// A cluster without destinations sets no timer.
-  private func repeating(_ work: () async throws -> Void) async {
-    while await store.until([.backupDestination], { !$0.backupDestinations.isEmpty }) {
-      do { try await work() } catch { postpone(error) }
-      try? await context.clock.sleep(for: Self.interval)
+  private func repeating(_ name: String, _ work: () async throws -> Void) async {
+    await LeaderLoop(name, in: loops).run(wakingOn: [.backupDestination]) {
+      if store.view.backupDestinations.isEmpty { return .done }
+      try await work()
+      return .again(after: Self.interval)
     }
-  }
-
-  private func postpone(_ error: any Error) {
-    if !Task.isCancelled { context.logger.warning("backup.upkeep-postponed", metadata: ["reason": "\(error)"]) }
   }
 
   private func collectRecords() async throws {
     // The end of a task can change what is covered, too.
-    try await store.update(in: term) { try $0.alignBackups() }
+    try await store.update(in: loops.term) { try $0.alignBackups() }
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
@@ -59,7 +53,7 @@ struct BackupLoops: Sendable {
     let records = try await withDeadline(Self.interval, clock: context.clock) {
       try await context.operations(on: node).backupRecords()
     }
-    try await store.update(in: term) { transaction in
+    try await store.update(in: loops.term) { transaction in
       for record in records where transaction.view.volume(VolumeID(record.subject))?.nodeID == node {
         if transaction.view.backupRecords[record.id] == before[record.id] { try transaction.report(record) }
       }

@@ -9,51 +9,42 @@ import Logging
 actor CertificateLoop {
   static let step = Duration.seconds(2)
 
-  private let store: ClusterStore
-  private let term: UInt64?
+  private let loops: LoopContext
   private let sealer: SecretSealer
   private let client: any ACMEClient
   private let connected: @Sendable () async -> Set<NodeID>
-  private let clock: any Clock<Duration>
-  private let logger: Logger
+  private nonisolated var store: ClusterStore { loops.store }
   private var gate = ChallengeGate()
   private var running: Set<IngressCertificate.ID> = []
 
   /// - Parameter connected: the workers that have a session.
   init(
-    store: ClusterStore, term: UInt64?, sealer: SecretSealer, client: any ACMEClient,
-    connected: @escaping @Sendable () async -> Set<NodeID>, clock: any Clock<Duration> = .continuous, logger: Logger
+    loops: LoopContext, sealer: SecretSealer, client: any ACMEClient,
+    connected: @escaping @Sendable () async -> Set<NodeID>
   ) {
-    self.store = store
-    self.term = term
+    self.loops = loops
     self.sealer = sealer
     self.client = client
     self.connected = connected
-    self.clock = clock
-    self.logger = logger
   }
 
   /// Until cancelled.
   func run() async {
+    try? await loops.clock.sleep(for: Self.step)
     await withDiscardingTaskGroup { group in
-      var backoff = ExponentialBackoff(Self.step...(.seconds(60)))
-      while (try? await clock.sleep(for: backoff.next())) != nil {
-        do {
-          for order in try await plan() {
-            running.insert(order.certificate.id)
-            group.addTask { await self.perform(order) }
-          }
-          backoff.reset()
-        } catch {
-          if !Task.isCancelled { logger.warning("certificate.not-planned", metadata: ["reason": "\(error)"]) }
+      await LeaderLoop("order-certificates", in: loops).run {
+        for order in try await plan() {
+          running.insert(order.certificate.id)
+          group.addTask { await self.perform(order) }
         }
+        return .again(after: Self.step)
       }
     }
   }
 
   private func plan() async throws -> [StartedOrder] {
     if store.view.cluster?.ingress == nil, store.view.acmeAccount == nil { return [] }
-    try await store.update(in: term) {
+    try await store.update(in: loops.term) {
       try $0.reconcileCertificates(running: running, sealer: sealer, now: store.now())
     }
     let nodes = await connected()
@@ -61,7 +52,7 @@ actor CertificateLoop {
     // An order whose result is stored, but not yet confirmed, must not be taken for the next one of its certificate.
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
-    return try await store.update(in: term) {
+    return try await store.update(in: loops.term) {
       try $0.startOrders(proxiesAnswer: gate.isOpen, hasLego: hasLego, now: store.now())
     }
   }
@@ -69,7 +60,7 @@ actor CertificateLoop {
   private func perform(_ order: StartedOrder) async {
     defer { running.remove(order.certificate.id) }
     var fields: Logger.Metadata = ["name": "\(order.certificate.name)"]
-    logger.info("certificate.ordering", metadata: fields)
+    loops.logger.info("certificate.ordering", metadata: fields)
     let result: Result<IssuedCertificate, OrderError>
     do {
       result = .success(try await withCancellation(when: { await self.obsolete(order) }, { try await self.get(order) }))
@@ -78,12 +69,16 @@ actor CertificateLoop {
       result = .failure(error as? OrderError ?? OrderError(.other, "\(error)"))
     }
     // A certificate that is not stored would have to be ordered again.
-    while (try? await store.update(in: term) { try $0.finish(order, with: result, now: store.now()) }) == nil {
-      guard (try? await clock.sleep(for: Self.step)) != nil else { return }
+    await LeaderLoop("store-certificate", of: order.certificate.name, in: loops, retryDelay: Self.step).run {
+      try await store.update(in: loops.term) { try $0.finish(order, with: result, now: store.now()) }
+      return .done
     }
-    guard case .failure(let error) = result else { return logger.notice("certificate.issued", metadata: fields) }
+    if Task.isCancelled { return }
+    guard case .failure(let error) = result else {
+      return loops.logger.notice("certificate.issued", metadata: fields)
+    }
     fields["cause"] = "\(error.cause.rawValue)"
-    logger.warning("certificate.not-issued", metadata: fields)
+    loops.logger.warning("certificate.not-issued", metadata: fields)
   }
 
   /// Returns when the certificate is deleted, or its settings change.
@@ -114,7 +109,7 @@ actor CertificateLoop {
       return issued
     case .registered(let accountKey):
       let key = try P256.Signing.PrivateKey(pemRepresentation: accountKey)
-      try await store.update(in: term) { try $0.setAccountKey(key, email: order.settings.email, sealer: sealer) }
+      try await store.update(in: loops.term) { try $0.setAccountKey(key, email: order.settings.email, sealer: sealer) }
       throw OrderError(.interrupted)
     }
   }

@@ -13,4 +13,6 @@ struct ConditionInputs {
   var onsets: [String: Timestamp] = [:]
   /// Empty on a follower.
   var replicas: [StandbyGroupID: ReplicaReport] = [:]
+  /// Empty on a follower.
+  var failingLoops: [Condition] = []
 }

@@ -13,6 +13,7 @@ package final class ConditionReader: Sendable {
   let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
   /// Filled by `StandbyLoops` while this manager leads.
   let replicas = ReplicaMonitor()
+  let loopFailures = LoopFailures()
 
   package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
     self.store = store
@@ -23,6 +24,7 @@ package final class ConditionReader: Sendable {
     Conditions.find(
       ConditionInputs(
         view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
-        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(now: store.now())))
+        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(now: store.now()),
+        failingLoops: loopFailures.conditions))
   }
 }

@@ -9,7 +9,7 @@ enum Conditions {
       IngressConditions.find, HTTPSConditions.find, FailoverConditions.find,
       ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
       BackupConditions.find, StandbyConditions.find, failingReceivers, lostData,
-      AddressConditions.find,
+      AddressConditions.find, \.failingLoops,
     ]
   }
 

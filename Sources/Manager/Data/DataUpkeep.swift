@@ -7,7 +7,7 @@ import Orchestration
 /// disposal of volumes that were given up.
 struct DataUpkeep: Sendable {
   let context: OperationContext
-  let logger: Logger
+  let loops: LoopContext
 
   /// After a restore. A worker that has lost its managers tries again at least every 8 s.
   static let nodeWait = Duration.seconds(20)
@@ -17,54 +17,43 @@ struct DataUpkeep: Sendable {
 
   /// Until cancelled.
   func run() async {
+    // Tasks wait for it.
+    let verification = LeaderLoop("verify-data", in: loops, retryDelay: Self.retryDelay)
+    let adoption = LeaderLoop("adopt-data", in: loops)
+    let disposal = LeaderLoop("dispose-of-data", in: loops)
     await withDiscardingTaskGroup { group in
-      group.addTask { await repeatedly("adoption", after: \.changesFeatureLevel, adopt) }
-      group.addTask { await repeatedly("verification", after: \.bringsNodeBack, verify) }
-      group.addTask { await repeatedly("disposal", after: \.asksForDisposal, dispose) }
-    }
-  }
-
-  /// Runs a step at once and after each change of interest, each time until it says that it is done.
-  private func repeatedly(
-    _ name: String, after isOfInterest: @escaping @Sendable (StoreChange) -> Bool, _ step: () async throws -> Bool
-  ) async {
-    await store.follow(.matching(isOfInterest)) { _ in
-      while !Task.isCancelled {
-        do { if try await step() { return } } catch {
-          if Task.isCancelled { return }
-          logger.warning("data.postponed", metadata: ["step": "\(name)", "reason": "\(error)"])
-        }
-        try? await context.clock.sleep(for: Self.retryDelay)
-      }
+      group.addTask { await adoption.run(wakingOn: .matching(\.changesFeatureLevel), adopt) }
+      group.addTask { await verification.run(wakingOn: .matching(\.bringsNodeBack), verify) }
+      group.addTask { await disposal.run(wakingOn: .matching(\.asksForDisposal), dispose) }
     }
   }
 
   /// One transaction for each service, because each may hold all of its tasks.
-  private func adopt() async throws -> Bool {
+  private func adopt() async throws -> LeaderLoop.Next {
     let view = store.view
-    guard view.supports(.dataRecords) else { return true }
+    guard view.supports(.dataRecords) else { return .done }
     for id in view.servicesToAdopt() { try await context.update { try $0.adoptData(of: id) } }
     for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
       try await context.update { try $0.adoptCopy(volume.id) }
     }
-    return true
+    return .done
   }
 
-  private func verify() async throws -> Bool {
+  private func verify() async throws -> LeaderLoop.Next {
     guard let cluster = store.view.cluster,
       cluster.verifiesData || cluster.restoration != nil || store.view.volumes.contains(where: { $0.hold == .lost })
-    else { return true }
+    else { return .done }
     if cluster.verifiesData { try await awaitWorkers() }
     let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
     let repair = RecordRepair(
       survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in store.view.subjectsOfRepair() {
       for finding in try await context.update({ try repair.repair(subject, in: &$0) }) {
-        logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
+        loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
       }
     }
     while try await !context.update({ try $0.endVerification() }) {}
-    return true
+    return .done
   }
 
   /// Returns when all workers are connected, or none has come for a while. The first may take any time, since each
@@ -83,7 +72,7 @@ struct DataUpkeep: Sendable {
   }
 
   /// The data goes first, so that a leader that is lost in between leaves only a record to remove.
-  private func dispose() async throws -> Bool {
+  private func dispose() async throws -> LeaderLoop.Next {
     let view = store.view
     var isDone = true
     for volume in view.volumes where volume.disposal != nil {
@@ -96,7 +85,7 @@ struct DataUpkeep: Sendable {
         try transaction.discard(current, now: store.now())
       }
     }
-    return isDone
+    return isDone ? .done : .again(after: Self.retryDelay)
   }
 }
 
@@ -136,11 +125,6 @@ extension StoreTransaction {
 }
 
 extension StoreChange {
-  fileprivate var changesFeatureLevel: Bool {
-    guard case .node(let old, let new) = self else { return false }
-    return old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
-  }
-
   fileprivate var bringsNodeBack: Bool {
     guard case .node(let old, let new) = self else { return false }
     return new?.state == .ready && old?.state != .ready

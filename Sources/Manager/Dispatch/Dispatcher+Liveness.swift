@@ -18,24 +18,20 @@ extension Dispatcher {
 
   /// Marks the node down unless its worker returns in time.
   func waitForReturn(of node: NodeID, _ absence: Absence) async {
-    var wait = absence.grace
-    while absences[node]?.number == absence.number {
-      do { try await clock.sleep(for: wait) } catch { return }
+    guard absences[node]?.number == absence.number else { return }
+    try? await clock.sleep(for: absence.grace)
+    await LeaderLoop("mark-node-down", of: node.rawValue, in: loops, retryDelay: .seconds(1)).run {
       // What was decided for another node may be about this one too; decided again, it would be stored after the first of them had returned.
       let turn = await decisions.enter()
       defer { turn.leave() }
-      guard !Task.isCancelled, absences[node]?.number == absence.number else { return }
+      guard !Task.isCancelled, absences[node]?.number == absence.number else { return .done }
       // With no worker left it may be this manager that is cut off: none of those is a place for another one's tasks.
       let missing = sessions.isEmpty ? absences.filter { $0.value.grace <= max(absence.grace, usualGrace) } : [node: absence]
-      do {
-        try await markDown(missing.keys.sorted())
-        for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
-        // One of them may be ready again by now, with the first that returned, and still away.
-        expectAll(store.view)
-      } catch {
-        logger.warning("node.down.not-stored", metadata: ["node": "\(node)", "reason": "\(error)"])
-        wait = .seconds(1)
-      }
+      try await markDown(missing.keys.sorted())
+      for (node, absence) in missing where absences[node]?.number == absence.number { absences[node] = nil }
+      // One of them may be ready again by now, with the first that returned, and still away.
+      expectAll(store.view)
+      return .done
     }
   }
 

@@ -15,6 +15,7 @@ package actor Dispatcher {
   let clock: any Clock<Duration>
   let downAfter: Duration
   let logger: Logger
+  let loops: LoopContext
   let grantor: LeaderGrantor?
   let sealer: SecretSealer
 
@@ -51,7 +52,8 @@ package actor Dispatcher {
   ///   - downAfter: how long a worker may be away before its node counts as down.
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, downAfter: Duration = .seconds(10),
-    sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, logger: Logger
+    sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, failures: LoopFailures = LoopFailures(),
+    logger: Logger
   ) {
     self.grantor = grantor
     self.sealer = sealer
@@ -60,6 +62,7 @@ package actor Dispatcher {
     self.clock = clock
     self.downAfter = downAfter
     self.logger = logger
+    loops = LoopContext(store: store, term: term, clock: clock, failures: failures, logger: logger)
     (events, eventSink) = AsyncStream.makeStream()
   }
 

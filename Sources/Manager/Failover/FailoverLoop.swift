@@ -10,7 +10,7 @@ struct FailoverLoop: Sendable {
   let leaseObstacle: @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?
   /// For `FailoverConditions`.
   let obstacles: NIOLockedValueBox<[StandbyGroupID: String]>
-  let logger: Logger
+  let loops: LoopContext
 
   private static let pollInterval = Duration.milliseconds(400)
   private static let retryDelay = Duration.seconds(30)
@@ -19,8 +19,8 @@ struct FailoverLoop: Sendable {
 
   /// Until cancelled.
   func run() async {
-    await store.follow([.node, .standbyGroup]) { _ in
-      while await pass(), (try? await context.clock.sleep(for: Self.pollInterval)) != nil {}
+    await LeaderLoop("start-failovers", in: loops).run(wakingOn: [.node, .standbyGroup]) {
+      await pass() ? .again(after: Self.pollInterval) : .done
     }
     obstacles.withLockedValue { $0 = [:] }
   }
@@ -62,7 +62,7 @@ struct FailoverLoop: Sendable {
         try transaction.check(group)
         _ = try transaction.startFailover(request, of: name)
       }
-      logger.warning("failover.begun", metadata: ["volume": "\(name)", "to": "\(plan.target)"])
+      loops.logger.warning("failover.begun", metadata: ["volume": "\(name)", "to": "\(plan.target)"])
       return nil
     } catch {
       return (error as? WarrenError)?.message ?? "the standby's node did not answer"
@@ -71,7 +71,7 @@ struct FailoverLoop: Sendable {
 
   private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
     if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
-    // Those since the primary went down.
+    // Promotions of this group that were tried since the primary went down.
     let earlier = view.operations.filter {
       $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
         && $0.meta.version > view.node(group.primary)?.meta.version ?? 0

@@ -89,15 +89,16 @@ package final class LeaderDuties: Service {
         throw WarrenError(.unavailable, "the leader changed; retry the request")
       }
     }
+    let failures = conditionReader.loopFailures
+    defer { failures.removeAll() }
+    let loops = LoopContext(store: store, term: leadership.term, failures: failures, logger: logger)
     let dispatcher = Dispatcher(
-      store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, logger: logger)
-    let loops = ControlLoops(store: store, term: leadership.term, now: now, logger: logger)
-    let members = MemberLoop(store: store, log: log, term: leadership.term, downAfter: downAfter, clock: .continuous, logger: logger)
-    let certificates = CertificateLoop(
-      store: store, term: leadership.term, sealer: sealer, client: lego,
-      connected: { await dispatcher.connectedNodes }, logger: logger)
-    let stacks = StackAdoption(store: store, term: leadership.term, logger: logger)
-    let credentials = CredentialSealing(store: store, term: leadership.term, sealer: sealer, logger: logger)
+      store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, failures: failures,
+      logger: logger)
+    let control = ControlLoops(store: store, term: leadership.term, now: now, failures: failures, logger: logger)
+    let members = MemberLoop(loops: loops, log: log, downAfter: downAfter)
+    let certificates = CertificateLoop(loops: loops, sealer: sealer, client: lego) { await dispatcher.connectedNodes }
+    let credentials = CredentialSealing(loops: loops, sealer: sealer)
     let leases = LeaderLeases(store: store, grantor: grantor, nodes: nodes.withLockedValue { $0 }) {
       await dispatcher.sessionAge(of: $0)
     }
@@ -105,33 +106,36 @@ package final class LeaderDuties: Service {
       store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity,
       backups: RestoreSources(sealer: sealer), sealer: sealer, revokeLeases: leases.revoke)
     let failovers = FailoverLoop(
-      context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, logger: logger)
+      context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, loops: loops)
     let standbys = StandbyLoops(
-      store: store, term: leadership.term, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
-      provideImage: imageProvider.withLockedValue { $0 }, logger: logger)
+      loops: loops, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
+      provideImage: imageProvider.withLockedValue { $0 })
     let alerts = AlertLoop(
-      store: store, term: leadership.term, reader: conditionReader, sender: alertSender,
-      confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes },
-      logger: logger)
+      loops: loops, reader: conditionReader, sender: alertSender,
+      confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes })
     current.withLockedValue { $0 = dispatcher }
     await withDiscardingTaskGroup { group in
       group.addTask { try? await dispatcher.run() }
-      group.addTask { try? await loops.run() }
+      group.addTask { try? await control.run() }
       group.addTask { await members.run() }
       group.addTask { await standbys.run() }
       group.addTask { await certificates.run() }
       group.addTask { await alerts.run() }
       group.addTask { await failovers.run() }
-      group.addTask { await stacks.run() }
+      group.addTask { await StackAdoption(loops: loops).run() }
+      group.addTask { await AuthorityRotation(loops: loops).run() }
       group.addTask { await credentials.run() }
       if let backups = backups.withLockedValue({ $0 }) {
-        group.addTask { await BackupLoops(context: backups, term: leadership.term).run() }
+        group.addTask { await BackupLoops(context: backups, loops: loops).run() }
       }
-      group.addTask { [store, logger] in
+      group.addTask { [store] in
         // This also waits until the view has all that earlier leaders committed.
-        await store.unlockVolumes { $0.term != leadership.term }
-        async let upkeep: Void = DataUpkeep(context: context, logger: logger).run()
-        await OperationRunner(context: context, logger: logger).run()
+        await LeaderLoop("unlock-volumes", in: loops, retryDelay: .seconds(1)).run {
+          try await store.update { try $0.unlockVolumes { $0.term != leadership.term } }
+          return .done
+        }
+        async let upkeep: Void = DataUpkeep(context: context, loops: loops).run()
+        await OperationRunner(context: context, loops: loops).run()
         await upkeep
       }
     }

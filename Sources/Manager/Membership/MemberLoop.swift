@@ -6,34 +6,23 @@ import Raft
 
 /// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store says which are away.
 struct MemberLoop {
-  let store: ClusterStore
+  let loops: LoopContext
   let log: RaftMember
-  /// The leadership that this serves.
-  let term: UInt64
   let downAfter: Duration
-  let clock: any Clock<Duration>
-  let logger: Logger
+
+  private var store: ClusterStore { loops.store }
 
   /// Between looks at the others: what changes without a change in the store is who is there and how far.
   private static let interval = Duration.milliseconds(500)
 
   /// Until cancelled.
   func run() async {
-    var lastProblem = ""
     var trial = LearnerTrial(interval: Self.interval)
     var leading = Duration.zero
-    while !Task.isCancelled {
-      do {
-        try await look(&trial, leading: leading)
-        lastProblem = ""
-      } catch is CancellationError {
-        return
-      } catch {
-        if "\(error)" != lastProblem { logger.warning("managers.change-postponed", metadata: ["reason": "\(error)"]) }
-        lastProblem = "\(error)"
-      }
-      try? await clock.sleep(for: Self.interval)
-      leading += Self.interval
+    await LeaderLoop("change-managers", in: loops, retryDelay: Self.interval).run {
+      defer { leading += Self.interval }
+      try await look(&trial, leading: leading)
+      return .again(after: Self.interval)
     }
   }
 
@@ -48,10 +37,10 @@ struct MemberLoop {
       leading: leading)
     switch plan.next {
     case .change(let change):
-      logger.notice("managers.changing", metadata: ["change": "\(change.steps)"])
+      loops.logger.notice("managers.changing", metadata: ["change": "\(change.steps)"])
       _ = try await log.change(members: change)
     case .handOver(let heir):
-      logger.notice("managers.handing-over", metadata: ["to": "\(heir)"])
+      loops.logger.notice("managers.handing-over", metadata: ["to": "\(heir)"])
       log.handLeadershipOver(to: heir)
     case nil: break
     }
@@ -64,13 +53,13 @@ struct MemberLoop {
   /// Those that are members of Raft no more are what people made of them: workers, or nothing.
   private func conclude(_ former: [ClusterNode]) async throws {
     for node in former {
-      try await store.update(in: term) { transaction in
+      try await store.update(in: loops.term) { transaction in
         guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager else { return }
         if stored.leaving { return try transaction.removeNode(stored) }
         (stored.memberID, stored.forced, stored.apiAddress, stored.raftAddress) = (0, false, "", "")
         try transaction.put(stored)
       }
-      logger.notice(node.leaving ? "node.removed" : "node.demoted", metadata: ["node": "\(node.id)"])
+      loops.logger.notice(node.leaving ? "node.removed" : "node.demoted", metadata: ["node": "\(node.id)"])
     }
   }
 
@@ -79,13 +68,14 @@ struct MemberLoop {
     let member = MemberID(rawValue: manager.memberID)
     let isAway = overview.absence(of: member, leading: leading) >= downAfter
     guard isAway ? manager.state == .ready : manager.state == .down && overview.isActive(member) else { return }
-    try await store.update(in: term) { transaction in
+    try await store.update(in: loops.term) { transaction in
       guard var stored = transaction.view.node(manager.id) else { return }
       stored.state = isAway ? .down : .ready
       stored.message = isAway ? "this manager has not been heard of for \(downAfter.components.seconds) s" : ""
       if stored != transaction.view.node(manager.id) { try transaction.put(stored) }
     }
-    logger.log(level: isAway ? .warning : .notice, isAway ? "node.down" : "node.up", metadata: ["node": "\(manager.id)"])
+    loops.logger.log(
+      level: isAway ? .warning : .notice, isAway ? "node.down" : "node.up", metadata: ["node": "\(manager.id)"])
   }
 }
 

@@ -8,9 +8,7 @@ import Logging
 /// begins it again.
 struct OperationRunner: Sendable {
   let context: OperationContext
-  let logger: Logger
-
-  private static let retryDelay = Duration.seconds(1)
+  let loops: LoopContext
 
   /// Until cancelled.
   func run() async {
@@ -29,22 +27,21 @@ struct OperationRunner: Sendable {
     defer { context.activity.forget(id) }
     // Kept across retries, so that work which has failed is not begun again when only its cleanup has to be.
     var failure: WarrenError?
-    while !Task.isCancelled {
+    await LeaderLoop("run-operation", of: id.rawValue, in: loops, retryDelay: .seconds(1)).run {
       do {
         if failure == nil { failure = try await attempt(id) }
         try await context.update { try $0.abandonAttempt(of: id) }
         try await context.settlePaths(of: id)
         try await context.collectGarbage(of: id)
-        if try await context.update({ try $0.finish(id, error: failure) }) { break }
+        return try await context.update { try $0.finish(id, error: failure) } ? .done : .again(after: .zero)
       } catch {
-        if Task.isCancelled { return }
-        logger.warning("operation.postponed", metadata: ["operation": "\(id)", "reason": "\(error)"])
+        try Task.checkCancellation()
         _ = try? await context.update { try $0.abandonAttempt(of: id) }
-        try? await context.clock.sleep(for: Self.retryDelay)
+        throw error
       }
     }
     guard let operation = context.store.view.operation(id), let failure = operation.failure else { return }
-    logger.error("operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
+    loops.logger.error("operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
   }
 
   /// - Returns: why the operation cannot succeed; nil when it has done its work, or was cancelled.

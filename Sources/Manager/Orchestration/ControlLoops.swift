@@ -13,11 +13,14 @@ package actor ControlLoops: Service {
   private let now: @Sendable () -> Timestamp
   private let newID: @Sendable () -> TaskID
   private let logger: Logger
+  /// Only records failures: the agenda retries each service by itself, so that one delays no other.
+  private let loop: LeaderLoop
   private let duration = Timer(label: "warren_reconcile_duration_seconds")
   private let postponements = Counter(label: "warren_reconcile_postponed_total")
 
   private var agenda = Agenda()
-  private var pacing = FailurePacing()
+  private var postponedServices: Set<ServiceID> = []
+  private var isPlacementPostponed = false
   /// The earliest timer that is running.
   private var timer: Timestamp?
 
@@ -32,7 +35,7 @@ package actor ControlLoops: Service {
   ///   - newID: makes the ids of new tasks.
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, now: @escaping @Sendable () -> Timestamp,
-    newID: @escaping @Sendable () -> TaskID = { .random() }, logger: Logger
+    newID: @escaping @Sendable () -> TaskID = { .random() }, failures: LoopFailures = LoopFailures(), logger: Logger
   ) {
     self.store = store
     self.term = term
@@ -40,6 +43,8 @@ package actor ControlLoops: Service {
     self.now = now
     self.newID = newID
     self.logger = logger
+    let context = LoopContext(store: store, term: term, clock: clock, failures: failures, logger: logger)
+    loop = LeaderLoop("schedule-tasks", in: context)
   }
 
   /// Runs until cancelled, shut down, or the store closes.
@@ -125,9 +130,9 @@ package actor ControlLoops: Service {
       for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }
       if let time = outcome.placeAgainAt { agenda.wakePlacement(at: time) }
       for (service, error) in outcome.failed { postpone([service], placement: false, error) }
-      if let (lasted, failures) = pacing.succeeded(outcome.done.keys, placement: placement && !outcome.hasMore, now: now()) {
-        logger.notice("reconcile.resumed", metadata: ["after": "\(lasted)", "failures": "\(failures)"])
-      }
+      postponedServices.subtract(outcome.done.keys)
+      if placement, !outcome.hasMore { isPlacementPostponed = false }
+      if postponedServices.isEmpty, !isPlacementPostponed { loop.recordSuccess() }
       rest.removeAll { outcome.done.keys.contains($0) || outcome.failed.keys.contains($0) }
       if !outcome.hasMore { return }
       placement = true
@@ -136,11 +141,9 @@ package actor ControlLoops: Service {
 
   private func postpone(_ services: [ServiceID], placement: Bool, _ error: any Error) {
     postponements.increment()
-    if let untold = pacing.failed(services, placement: placement, code: (error as? WarrenError)?.code, now: now()) {
-      var reason: Logger.Metadata = ["services": "\(services.prefix(3).map(\.rawValue)), \(services.count) in all", "reason": "\(error)"]
-      if untold > 0 { reason["untold"] = "\(untold)" }
-      logger.error("reconcile.postponed", metadata: reason)
-    }
+    postponedServices.formUnion(services)
+    if placement { isPlacementPostponed = true }
+    loop.recordFailure(error, metadata: ["services": "\(services.prefix(3).map(\.rawValue)), \(services.count) in all"])
     let later = now() + Self.retryDelay
     for service in services { agenda.wake(service, at: later) }
     if placement { agenda.wakePlacement(at: later) }

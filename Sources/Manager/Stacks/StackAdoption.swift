@@ -1,35 +1,26 @@
 import ClusterModel
 import ClusterStore
-import Logging
 
 /// The leader's loop that keeps each stack's object in step with the labels of its members. It adopts the stacks of
 /// 0.2.0 as soon as every manager can store them, and follows members that are created or deleted one by one.
 struct StackAdoption {
-  let store: ClusterStore
-  let term: UInt64
-  var clock: any Clock<Duration> = .continuous
-  let logger: Logger
+  let loops: LoopContext
 
   /// Until cancelled.
   func run() async {
-    await store.follow(.matching(\.concernsStacks)) { _ in
-      while await !syncAll() {
-        guard (try? await clock.sleep(for: .seconds(5))) != nil else { return }
-      }
-    }
+    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks), syncAll)
   }
 
-  /// One transaction for each stack, because each may hold a whole deploy.
-  private func syncAll() async -> Bool {
-    var isComplete = true
-    for name in store.view.outdatedStacks() {
-      do { try await store.update(in: term) { try $0.syncStack(name) } } catch {
-        if Task.isCancelled { return false }
-        logger.warning("stack.sync-postponed", metadata: ["stack": "\(name)", "reason": "\(error)"])
-        isComplete = false
+  /// One transaction for each stack, because each may hold a whole deploy. One that fails does not hold up the rest.
+  private func syncAll() async throws -> LeaderLoop.Next {
+    var failure: WarrenError?
+    for name in loops.store.view.outdatedStacks() where !Task.isCancelled {
+      do { try await loops.store.update(in: loops.term) { try $0.syncStack(name) } } catch {
+        failure = WarrenError(.unavailable, "stack \(name) could not be stored: \(error)")
       }
     }
-    return isComplete
+    if let failure { throw failure }
+    return .done
   }
 }
 
@@ -55,9 +46,7 @@ extension StoreChange {
     case .network(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
     case .secret(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
     case .volume(let old, let new): new == nil || old?.labels[label] != new?.labels[label]
-    case .node(let old, let new):
-      old?.holdsLog != new?.holdsLog || old?.description.featureLevel != new?.description.featureLevel
-    default: false
+    default: changesFeatureLevel
     }
   }
 }

@@ -1,6 +1,5 @@
 package import ClusterModel
 import ClusterStore
-import Logging
 import Orchestration
 
 /// Gets a service's image onto a node that has no task of it.
@@ -12,21 +11,20 @@ struct StandbyLoops: Sendable {
   /// An image may have been pruned, or its registry may be back.
   private static let imageInterval = Duration.seconds(60)
 
-  let store: ClusterStore
-  let term: UInt64
+  let loops: LoopContext
   let nodes: VolumeCopier
   let sealer: SecretSealer
   let monitor: ReplicaMonitor
   let provideImage: ImageProvider
-  let logger: Logger
-  var clock: any Clock<Duration> = .continuous
 
+  private var store: ClusterStore { loops.store }
+  private var clock: any Clock<Duration> { loops.clock }
   private var groups: [StandbyGroup] { store.view.standbyGroups.filter { $0.move == nil } }
 
   /// Until cancelled.
   func run() async {
     await withDiscardingTaskGroup { group in
-      group.addTask { await repeating { await align(silent: await poll()) } }
+      group.addTask { await repeating("plan-standbys") { try await align(silent: await poll()) } }
       group.addTask { await provideImages() }
       group.addTask {
         await store.follow([.standbyGroup]) { _ in monitor.track(groups) }
@@ -35,11 +33,12 @@ struct StandbyLoops: Sendable {
     monitor.track([])
   }
 
-  /// A cluster without standbys sets no timer.
-  private func repeating(_ work: () async -> Void) async {
-    while await store.until(.matching(\.asksForStandby), { $0.usesStandbys }) {
-      await work()
-      try? await clock.sleep(for: Self.interval)
+  /// A cluster without standbys sets no timer. There is no back-off, which would leave the copies' ages out of date.
+  private func repeating(_ name: String, _ work: () async throws -> Void) async {
+    await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
+      guard store.view.usesStandbys else { return .done }
+      try await work()
+      return .again(after: Self.interval)
     }
   }
 
@@ -62,20 +61,16 @@ struct StandbyLoops: Sendable {
     }
   }
 
-  private func align(silent: Set<NodeID>) async {
-    do {
-      try await store.update(in: term) {
-        try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
-      }
-    } catch {
-      if !Task.isCancelled { logger.warning("standby.planning-postponed", metadata: ["reason": "\(error)"]) }
+  private func align(silent: Set<NodeID>) async throws {
+    try await store.update(in: loops.term) {
+      try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
     }
   }
 
   /// A loaded image may exist only on the primary, and a pull would delay the failover.
   private func provideImages() async {
     var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
-    await repeating {
+    await repeating("provide-standby-images") {
       let view = store.view
       let graph = DataGraph(view)
       checked = checked.filter { $0.value.since.elapsed < Self.imageInterval }

@@ -78,10 +78,7 @@ struct ManagerRole: NodeRole {
     if let standing = listening.standing {
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)
       parts.renewal = CertificateRenewal(membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
-      parts.serving = [
-        standing, AuthorityRotation(store: store, log: log, logger: logger),
-        RecordWatch(node: configuration.nodeID, store: store, log: log, doubts: doubts),
-      ]
+      parts.serving = [standing, RecordWatch(node: configuration.nodeID, store: store, log: log, doubts: doubts)]
     }
     if let transport = control.transport {
       parts.serving.append(

@@ -2,7 +2,6 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Consensus
-import Logging
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
@@ -48,9 +47,9 @@ import Testing
   /// One leadership. The deadline of a request passes only if `deadlines` is the loop's clock.
   private func lead(deadlines: ManualClock = ManualClock(), until isOver: (_ passes: Int) -> Bool) async throws {
     let loop = AlertLoop(
-      store: store, term: nil, reader: ConditionReader(store: store) { .alone },
-      sender: AlertSender(sealer: sealer, transport: transport, clock: deadlines), confirmQuorum: {}, connected: { [] },
-      clock: clock, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      loops: LoopContext(store: store, clock: clock, logger: APIFixture.logger),
+      reader: ConditionReader(store: store) { .alone },
+      sender: AlertSender(sealer: sealer, transport: transport, clock: deadlines), confirmQuorum: {}, connected: { [] })
     let task = Task { await loop.run() }
     var passes = 0
     try await eventually("the end of the leadership") {

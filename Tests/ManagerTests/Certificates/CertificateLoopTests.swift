@@ -3,7 +3,6 @@ import ClusterSecurity
 import ClusterStore
 import Crypto
 import Lego
-import Logging
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
@@ -57,8 +56,9 @@ import Testing
     each pass: () -> Void = {}, first: @escaping @Sendable () async throws -> OrderResult?
   ) async throws -> [LegoOrder] {
     let loop = CertificateLoop(
-      store: store, term: nil, sealer: sealer, client: Client(orders: orders, now: store.now(), first: first),
-      connected: { [] }, clock: clock, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+      loops: LoopContext(store: store, clock: clock, logger: APIFixture.logger),
+      sealer: sealer, client: Client(orders: orders, now: store.now(), first: first),
+      connected: { [] })
     let task = Task { await loop.run() }
     defer { task.cancel() }
     try await eventually("a certificate") {

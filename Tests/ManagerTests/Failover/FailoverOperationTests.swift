@@ -142,7 +142,7 @@ import WarrenProto
       let answer = NIOLockedValueBox<Promotion.Obstacle?>(.tooOld)
       let loop = FailoverLoop(
         context: fixture.context, leaseObstacle: { _, _ in answer.withLockedValue { $0 } },
-        obstacles: NIOLockedValueBox([:]), logger: APIFixture.logger)
+        obstacles: NIOLockedValueBox([:]), loops: fixture.loops)
       func pass() async -> String {
         await loop.pass()
         var inputs = ConditionInputs(view: fixture.view, now: fixture.store.now())

@@ -122,7 +122,7 @@ import WarrenProto
       var worker = try await FakeWorker("n1", dispatcher)
       let before = try #require(try await worker.next()?.tasks.updated.first)
       let sealing = CredentialSealing(
-        store: fixture.store, term: nil, sealer: fixture.sealer, logger: APIFixture.logger)
+        loops: LoopContext(store: fixture.store, logger: APIFixture.logger), sealer: fixture.sealer)
       try await sealing.sealAll()
       #expect(try fixture.store.view.findVolume("docs").options == Self.options())
 

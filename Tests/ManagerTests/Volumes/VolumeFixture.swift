@@ -19,6 +19,7 @@ struct VolumeFixture: Sendable {
   let client: WarrenClient
 
   var view: StoreView { store.view }
+  var loops: LoopContext { LoopContext(store: store, term: 1, clock: clock, logger: APIFixture.logger) }
   var context: OperationContext {
     OperationContext(
       store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock, backups: disks.backups,
@@ -52,7 +53,7 @@ struct VolumeFixture: Sendable {
   @discardableResult
   func leading<Result>(_ body: () async throws -> Result) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { await OperationRunner(context: context, logger: APIFixture.logger).run() }
+      group.addTask { await OperationRunner(context: context, loops: loops).run() }
       defer { group.cancelAll() }
       return try await body()
     }
