@@ -4,6 +4,7 @@ package protocol BackupOperations: Sendable {
   func probeRepository(_ access: BackupAccess) async throws
   /// Backs up the plan's items now. The node goes on if the stream is dropped.
   func runBackup(_ plan: BackupPlan) async throws -> AsyncThrowingStream<BackupProgress, any Error>
+  /// Used only when the leader or the node is below `FeatureLevel.verification`.
   func backupRecords() async throws -> [BackupRecord]
 }
 

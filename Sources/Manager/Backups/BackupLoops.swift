@@ -42,6 +42,8 @@ struct BackupLoops: Sendable {
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
+        // Only workers of 0.3.0 are asked. Later ones report on their session.
+        guard store.view.node(node)?.description.featureLevel ?? .base < .verification else { continue }
         // The volumes of a node that does not answer become overdue.
         group.addTask { try? await collect(from: node, unchangedSince: before) }
       }
@@ -54,9 +56,8 @@ struct BackupLoops: Sendable {
       try await context.operations(on: node).backupRecords()
     }
     try await store.update(in: loops.term) { transaction in
-      for record in records where transaction.view.volume(VolumeID(record.subject))?.nodeID == node {
-        if transaction.view.backupRecords[record.id] == before[record.id] { try transaction.report(record) }
-      }
+      let unchanged = records.filter { transaction.view.backupRecords[$0.id] == before[$0.id] }
+      try BackupReports.store(unchanged, from: node, in: &transaction)
     }
   }
 

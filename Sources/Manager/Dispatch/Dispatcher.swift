@@ -9,6 +9,9 @@ import ServiceLifecycle
 ///
 /// Who is connected is known here only, never in the store: an idle cluster writes nothing.
 package actor Dispatcher {
+  /// Stores the results of a node's backups, and returns once they are durable.
+  package typealias ReportBackups = @Sendable ([BackupRecord], NodeID) async throws -> Void
+
   let store: ClusterStore
   /// In which this manager leads: what only a leader may decide is stored in no other.
   let term: UInt64?
@@ -18,6 +21,7 @@ package actor Dispatcher {
   let loops: LoopContext
   let grantor: LeaderGrantor?
   let sealer: SecretSealer
+  package nonisolated let reportBackups: ReportBackups
 
   private let sessionCount = Gauge(label: "warren_worker_sessions")
   var sessions: [NodeID: WorkerSession] = [:] {
@@ -53,8 +57,9 @@ package actor Dispatcher {
   package init(
     store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, downAfter: Duration = .seconds(10),
     sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, failures: LoopFailures = LoopFailures(),
-    logger: Logger
+    reportBackups: @escaping ReportBackups = { _, _ in }, logger: Logger
   ) {
+    self.reportBackups = reportBackups
     self.grantor = grantor
     self.sealer = sealer
     self.store = store

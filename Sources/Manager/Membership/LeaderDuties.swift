@@ -94,7 +94,9 @@ package final class LeaderDuties: Service {
     let loops = LoopContext(store: store, term: leadership.term, failures: failures, logger: logger)
     let dispatcher = Dispatcher(
       store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, failures: failures,
-      logger: logger)
+      reportBackups: { records, node in
+        try await loops.store.update(in: loops.term) { try BackupReports.store(records, from: node, in: &$0) }
+      }, logger: logger)
     let control = ControlLoops(store: store, term: leadership.term, now: now, failures: failures, logger: logger)
     let members = MemberLoop(loops: loops, log: log, downAfter: downAfter)
     let certificates = CertificateLoop(loops: loops, sealer: sealer, client: lego) { await dispatcher.connectedNodes }

@@ -41,7 +41,8 @@ struct OperationRunner: Sendable {
       }
     }
     guard let operation = context.store.view.operation(id), let failure = operation.failure else { return }
-    loops.logger.error("operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
+    loops.logger.error(
+      "operation.failed", metadata: ["operation": "\(operation.title)", "reason": "\(failure.message)"])
   }
 
   /// - Returns: why the operation cannot succeed; nil when it has done its work, or was cancelled.

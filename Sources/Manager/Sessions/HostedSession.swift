@@ -116,7 +116,9 @@ struct HostedSession: Sendable {
     do {
       switch request {
       case .update(let node): try await dispatcher.update(node: node, isHere: false)
-      case .report(let updates): try await dispatcher.report(node: peer, updates)
+      case .report(let updates, let backups):
+        try await dispatcher.report(node: peer, updates)
+        if !backups.isEmpty { try await dispatcher.reportBackups(backups, peer) }
       case .leases(let requests): answer.leases = try await dispatcher.answer(requests, of: peer).map(\.wire)
       case .invalid(let error): throw error
       }

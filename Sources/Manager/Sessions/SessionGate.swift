@@ -8,7 +8,7 @@ struct SessionGate {
   /// What a worker asks for and waits to be answered.
   enum Request {
     case update(ClusterNode)
-    case report([TaskStatusUpdate])
+    case report([TaskStatusUpdate], backups: [BackupRecord])
     case leases([LeaseRequest])
     /// Cannot be read; only this is answered.
     case invalid(WarrenError)
@@ -21,8 +21,8 @@ struct SessionGate {
   }
 
   /// Requests a worker may leave unanswered: ours sends the next report when the last was taken in, and now and then its node beside it.
-  /// One more is for its leases.
-  static let mostRequests = 5
+  /// Two more are for its leases and its backups.
+  static let mostRequests = 6
   /// Heartbeats between two of ours: four times as many as a worker sends that is told to send as often as we do.
   static let mostHeartbeats = 16
 
@@ -102,7 +102,7 @@ struct SessionGate {
     } catch {
       return .invalid(error)
     }
-    return .report(updates)
+    return .report(updates, backups: report.backups.map(BackupRecord.init(wire:)))
   }
 
   private func flood(_ what: String) -> WarrenError {

@@ -45,4 +45,11 @@ struct LocalFirstSession: ManagerSession {
     guard let dispatcher = current.withLockedValue({ $0 }) else { return try await network.report(node, updates) }
     try await dispatcher.report(node: node, updates)
   }
+
+  func report(_ node: NodeID, backups: [BackupRecord]) async throws {
+    guard let dispatcher = current.withLockedValue({ $0 }) else {
+      return try await network.report(node, backups: backups)
+    }
+    try await dispatcher.reportBackups(backups, node)
+  }
 }

@@ -77,6 +77,7 @@ package struct NodeReset {
 private struct NoManager: ManagerSession {
   func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> { AsyncThrowingStream { _ in } }
   func update(_ node: ClusterNode) async throws {}
+  func report(_ node: NodeID, backups: [BackupRecord]) async throws {}
   func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] { [] }
   func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {}
 }

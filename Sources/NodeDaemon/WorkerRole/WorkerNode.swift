@@ -95,7 +95,8 @@ struct WorkerNode: Service {
       checkBinds: { [containers] in try await containers.checkMounts($0) })
     let copies = DataCopier(volumes: volumes, containers: containers, now: { .now }, logger: logger)
     let backups = BackupReconciler(
-      copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now }, logger: logger)
+      copies: copies, journal: journal, cacheDirectory: "\(data)/backup-cache", now: { .now },
+      report: { try await session.report(nodeID, backups: $0) }, logger: logger)
     let peers = PeerChannel(node: nodeID, logger: logger)
     let grantor = StandbyGrantor(node: nodeID, journal: journal)
     peers.answerRequests { group, bytes in await grantor.answer(bytes, inGroup: group) }

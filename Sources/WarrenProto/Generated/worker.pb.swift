@@ -194,6 +194,9 @@ package nonisolated struct Warren_V1_StatusReport: Sendable {
 
   package var updates: [Warren_V1_TaskStatusUpdate] = []
 
+  /// Sent in reports without updates. A leader below feature level 11 ignores them, and asks with list_backup_records.
+  package var backups: [Warren_V1_BackupRecord] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2376,7 +2379,7 @@ nonisolated extension Warren_V1_NodeUpdate: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_StatusReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StatusReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}updates\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}updates\0\u{1}backups\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2386,6 +2389,7 @@ nonisolated extension Warren_V1_StatusReport: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.updates) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.backups) }()
       default: break
       }
     }
@@ -2398,12 +2402,16 @@ nonisolated extension Warren_V1_StatusReport: SwiftProtobuf.Message, SwiftProtob
     if !self.updates.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.updates, fieldNumber: 2)
     }
+    if !self.backups.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.backups, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StatusReport, rhs: Warren_V1_StatusReport) -> Bool {
     if lhs.number != rhs.number {return false}
     if lhs.updates != rhs.updates {return false}
+    if lhs.backups != rhs.backups {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -7,6 +7,7 @@ package protocol ManagerSession: Sendable {
   /// Tells what changed about the node itself since the session was opened.
   func update(_ node: ClusterNode) async throws
   func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws
+  func report(_ node: NodeID, backups: [BackupRecord]) async throws
   /// Returns the leader's answers, in the order of the requests.
   func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer]
 }

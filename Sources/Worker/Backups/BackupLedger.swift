@@ -4,12 +4,16 @@ import Logging
 /// The results of the node's backups. Memory has them even while the journal's disk is full.
 actor BackupLedger {
   static let interruption = "the backup was interrupted, because Warren stopped on its node; it will be tried again"
+  /// With errors of 2 KiB each, a report stays under 32 KiB, like those of tasks.
+  private static let recordsPerReport = 12
 
   private(set) var records: [BackupRecord.ID: BackupRecord] = [:]
   private let journal: Journal
   private let table: JournalTable<BackupRecord>
   private let logger: Logger
   private var isLoaded = false
+  private var unreported: Set<BackupRecord.ID> = []
+  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   init(_ journal: Journal, logger: Logger) {
     self.journal = journal
@@ -33,9 +37,12 @@ actor BackupLedger {
     }
   }
 
+  /// Forgets the other records, and reports these again: a new session or plan may find the leader without them.
   func keep(_ ids: Set<BackupRecord.ID>) async {
     let removed = records.keys.filter { !ids.contains($0) }
     for id in removed { records[id] = nil }
+    unreported = Set(records.keys)
+    wakeUps.continuation.yield()
     _ = await table.save(Changes(removed: removed), isComplete: false)
   }
 
@@ -51,6 +58,23 @@ actor BackupLedger {
       logger.log(level: isGood ? .info : .error, isGood ? "backup.saved" : "backup.failed", metadata: fields)
     }
     _ = await table.save(Changes(updated: [record]), isComplete: false)
+    unreported.insert(record.id)
+    wakeUps.continuation.yield()
     return record
+  }
+
+  /// Sends each record that changes until the leader acknowledges it. Runs until cancelled.
+  func report(to send: BackupReconciler.Report, clock: any Clock<Duration>) async {
+    for await _ in wakeUps.stream {
+      while !unreported.isEmpty, !Task.isCancelled {
+        let ids = Array(unreported.prefix(Self.recordsPerReport))
+        unreported.subtract(ids)
+        do { try await send(ids.compactMap { records[$0] }) } catch {
+          unreported.formUnion(ids)
+          logger.debug("backup.not-reported", metadata: ["error": "\(error)"])
+          try? await clock.sleep(for: .seconds(2))
+        }
+      }
+    }
   }
 }

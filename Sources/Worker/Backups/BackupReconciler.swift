@@ -4,8 +4,11 @@ import Orchestration
 import Restic
 
 /// Makes the node's backups, one at a time, from the plans in its journal. It needs no manager: the results are
-/// journaled too, and the leader collects them.
+/// journaled too, and reported when there is a session.
 package actor BackupReconciler: NodeReconciler, BackupOperations {
+  /// Returns once the leader has stored the records.
+  package typealias Report = @Sendable ([BackupRecord]) async throws -> Void
+
   private struct Request {
     var plan: BackupPlan
     var progress: AsyncThrowingStream<BackupProgress, any Error>.Continuation
@@ -17,6 +20,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
 
   private let copies: any DataCopying
   private let ledger: BackupLedger
+  private let report: Report
   private let cacheDirectory: String
   private let clock: any Clock<Duration>
   private let now: @Sendable () -> Timestamp
@@ -27,12 +31,13 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
 
   package init(
     copies: any DataCopying, journal: Journal, cacheDirectory: String, clock: any Clock<Duration> = .continuous,
-    now: @escaping @Sendable () -> Timestamp, logger: Logger
+    now: @escaping @Sendable () -> Timestamp, report: @escaping Report, logger: Logger
   ) {
     self.copies = copies
     self.cacheDirectory = cacheDirectory
     self.clock = clock
     self.now = now
+    self.report = report
     ledger = BackupLedger(journal, logger: logger)
   }
 
@@ -55,6 +60,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   }
 
   package func run() async {
+    async let reporting: Void = ledger.report(to: report, clock: clock)
     var timer: Task<Void, any Error>?
     for await _ in wakeUps.stream {
       timer?.cancel()
@@ -67,6 +73,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     }
     timer?.cancel()
     for request in requests { request.progress.finish() }
+    await reporting
   }
 
   private func work() async {

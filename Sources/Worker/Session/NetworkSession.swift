@@ -152,6 +152,15 @@ package actor NetworkSession: ManagerSession {
     }
   }
 
+  package func report(_ node: NodeID, backups: [BackupRecord]) async throws {
+    try await current().request { number in
+      .with {
+        $0.report.number = number
+        $0.report.backups = backups.map(\.wire)
+      }
+    }
+  }
+
   package func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] {
     let answer = try await current().request { number in
       .with {

@@ -52,6 +52,8 @@ package actor FakeManager: ManagerSession {
     self.node = node
   }
 
+  package func report(_ node: NodeID, backups: [BackupRecord]) async throws {}
+
   package func askForLeases(_ node: NodeID, _ requests: [LeaseRequest]) async throws -> [LeaseAnswer] { [] }
 
   package func report(_ node: NodeID, _ updates: [TaskStatusUpdate]) async throws {

@@ -58,6 +58,22 @@ import Testing
     #expect(covered == ["b", "c"])
   }
 
+  @Test mutating func aReportCountsFromTheVolumesNodeAndNeverReopensAnAttempt() throws {
+    run("db", ["rows"])
+    var started = BackupRecord("rows", at: "d")
+    started.attemptedAt = hour(1)
+    started.isRunning = true
+    var saved = started
+    saved.succeed(at: hour(1))
+    var transaction = StoreTransaction(base: view)
+    try BackupReports.store([saved], from: "n2", in: &transaction)
+    #expect(transaction.view.lastBackup(of: "rows") == nil)
+    try BackupReports.store([saved], from: "n1", in: &transaction)
+    #expect(transaction.view.lastBackup(of: "rows") == hour(1), "although its record did not exist yet")
+    try BackupReports.store([started], from: "n1", in: &transaction)
+    #expect(transaction.view.backupRecords[saved.id]?.isRunning == false)
+  }
+
   @Test mutating func aSidecarOptsOutOnlyWhatItAloneWrites() {
     run("db", ["rows", "logs"])
     run("sidecar", ["rows", "logs", "cache"], backups: ["*": BackupPolicy(.off), "/logs": BackupPolicy(.off)])

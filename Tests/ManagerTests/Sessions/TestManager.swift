@@ -17,6 +17,8 @@ final class TestManager: Sendable {
   let clock = ManualClock()
   let dispatcher: Dispatcher
   let workers = ConnectedWorkers()
+  /// The last report of each node.
+  let backups = NIOLockedValueBox<[NodeID: [BackupRecord]]>([:])
   let address: String
   /// Whether calls are refused as of nobody that is known. Connections and sessions that there are go on.
   let refuses = NIOLockedValueBox(false)
@@ -25,7 +27,9 @@ final class TestManager: Sendable {
   /// - Parameter peer: who everybody is that connects.
   init(_ store: ClusterStore, peer: NodeID = "n1") async throws {
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-    let dispatcher = Dispatcher(store: store, clock: clock, logger: logger)
+    let dispatcher = Dispatcher(
+      store: store, clock: clock,
+      reportBackups: { [backups] records, node in backups.withLockedValue { $0[node] = records } }, logger: logger)
     let feed = ManagerListFeed(store: store)
     let service = WorkerSessionService(dispatcher: { dispatcher }, workers: workers, managers: feed, clock: clock) { _ in peer }
     let transport = HTTP2ServerTransport.Posix(

@@ -28,6 +28,9 @@ import Worker
       #expect(fixture.store.view.task("t1")?.status.state == .running, "answered when it is stored")
       try await session.report("n1", [TaskStatusUpdate(taskID: "ghost", status: TaskStatus(state: .running))])
       #expect(try await assignments.next() == .change(updated: [], removed: ["ghost"]))
+      let backup = BackupRecord("rows", at: "d")
+      try await session.report("n1", backups: [backup])
+      #expect(fixture.managers[0].backups.withLockedValue { $0["n1"]?.map(\.id) } == [backup.id])
 
       var node = SessionFixture.node
       node.runtimeProblem = "containerd does not answer"

@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import GRDB
+import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
@@ -58,5 +59,27 @@ import Testing
     await next.load()
     let record = try #require(await next.records[blank.id])
     #expect(!record.isRunning && record.error.contains("interrupted") && record.snapshotID == "good")
+  }
+
+  @Test func resultsAreReportedUntilAcknowledgedAndAgainInANewSession() async throws {
+    let ledger = BackupLedger(try Journal(path: path), logger: TemporaryContainerd.silence)
+    let clock = ManualClock()
+    let received = NIOLockedValueBox<[BackupRecord]>([])
+    let send: BackupReconciler.Report = { records in
+      if clock.now.offset == .zero { throw WarrenError(.unavailable, "no session") }
+      received.withLockedValue { $0 += records }
+    }
+    let reporting = Task { await ledger.report(to: send, clock: clock) }
+    defer { reporting.cancel() }
+    let blanks = (0..<20).map { BackupRecord("v\($0)", at: "d") }
+    for blank in blanks { await ledger.update(blank) { $0.snapshotID = "first" } }
+    try await eventually("a report has failed") { clock.sleepers == 1 }
+    clock.advance(by: .seconds(2))
+    try await eventually("all are reported") { received.withLockedValue { $0.count } == 20 }
+    await ledger.update(blanks[0]) { $0.snapshotID = "second" }
+    try await eventually("only the change is reported") { received.withLockedValue { $0.count } == 21 }
+    #expect(received.withLockedValue { $0.last?.snapshotID } == "second")
+    await ledger.keep(Set(blanks.map(\.id)))
+    try await eventually("all are reported again") { received.withLockedValue { $0.count } == 41 }
   }
 }
