@@ -112,15 +112,15 @@ let package = Package(
     library("Raft"),
 
     // L1: one outside thing each.
-    library("ChildInput", ["ClusterModel", .subprocess, .systemPackage]),
+    library("ChildProcess", ["ClusterModel", .subprocess, .systemPackage]),
     .target(name: "CLinux"),
     library("FileCopy", ["ClusterModel", .systemPackage]),
-    library("Lego", ["ChildInput", "ClusterModel", .subprocess, .systemPackage], small),
+    library("Lego", ["ChildProcess", "ClusterModel", .systemPackage], small),
     library("Listeners", ["ClusterModel", .nioCore, .nioPosix]),
     library("HTTPServing", [.httpTypes, .hummingbird, .logging, .nioCore, .nioPosix], small),
     library("DockerAPI", ["CLinux", "ClusterModel", "HostNetwork", "HTTPServing", "Listeners", .httpTypes, .hummingbird, .logging, .nioCore], small),
     library("ProgramSupport", ["ClusterModel"]),
-    library("Restic", ["ChildInput", "ClusterModel", .crypto, .subprocess, .systemPackage], small),
+    library("Restic", ["ChildProcess", "ClusterModel", .crypto], small),
     library("Sockets", ["CLinux", "ClusterModel"]),
     library("ClusterDNS", ["CLinux", "ClusterModel", "Sockets"]),
     library("GRPCSupport", ["ClusterModel", .grpc, .nioCore]),
@@ -149,17 +149,16 @@ let package = Package(
     library(
       "Containerd",
       [
-        "ChildInput", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto, .grpc, .grpcTransport,
-        .grpcProtobuf, .protobuf,
-        .logging,
+        "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
+        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging,
         .nioCore, .nioPosix,
-        .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .subprocess, .systemPackage, .toml,
+        .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
-    library("HostNetwork", ["ChildInput", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics, .subprocess, .systemPackage]),
+    library("HostNetwork", ["ChildProcess", "CLinux", "ClusterDNS", "ClusterModel", "Sockets", .logging, .metrics]),
     library(
       "VolumeStorage",
-      ["ChildInput", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .subprocess, .systemPackage]),
+      ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
     library(
       "HealthProbes", ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix]),
     library("Manifests", ["ClusterModel", "OCI", .yams], small),
@@ -214,7 +213,7 @@ let package = Package(
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
         "HostNetwork", "Listeners", "Manager", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
-        "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
+        "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
         .asyncHTTPClient, .nioHTTP1, .nioSSL,
       ],
@@ -281,6 +280,7 @@ let package = Package(
         .subprocess, .systemPackage, .x509,
       ]),
 
+    tests("ChildProcessTests", ["ChildProcess", "ClusterModel"]),
     tests("ClusterModelTests", ["ClusterModel"]),
     tests("FaultTests", ["warren-faults"]),
     tests("LeaseSimulatorTests", ["LeaseSimulator", "SimulationEngine"], exclude: ["Mutations"]),
@@ -319,7 +319,7 @@ let package = Package(
     tests(
       "WorkerTests",
       [
-        "Worker", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
+        "Worker", "ChildProcess", "ClusterModel", "DockerAPI", "HostNetwork", "Sockets", "TestKit", "VolumeStorage",
         .grdb, .logging, .nioConcurrency,
       ]),
     tests(

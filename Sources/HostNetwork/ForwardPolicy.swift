@@ -17,17 +17,14 @@ struct ForwardPolicy: Sendable {
   }
 
   func allow() async throws {
-    // Without iptables nothing can have set that policy.
-    guard let current = try? await Tool.run("iptables", ["-w", "-S", "FORWARD"]), current.succeeded, current.text.hasPrefix("-P FORWARD DROP")
-    else { return }
+    guard try await IPTables.rules(of: "FORWARD").hasPrefix("-P FORWARD DROP") else { return }
     for rule in rules where !(try await Tool.run("iptables", ["-w", "-C", "FORWARD"] + rule).succeeded) {
       try await Tool.check("iptables", ["-w", "-A", "FORWARD"] + rule)
     }
   }
 
   func forbid() async throws {
-    guard let current = try? await Tool.run("iptables", ["-w", "-S", "FORWARD"]), current.succeeded, current.text.contains("warren \(bridge)")
-    else { return }
+    guard try await IPTables.rules(of: "FORWARD").contains("warren \(bridge)") else { return }
     // Two looks at the same time may have added a rule twice.
     for rule in rules { while try await Tool.run("iptables", ["-w", "-D", "FORWARD"] + rule).succeeded {} }
   }

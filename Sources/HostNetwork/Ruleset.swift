@@ -23,8 +23,8 @@ struct Ruleset {
 
   /// Nil when nftables does not answer.
   static func json() async -> String? {
-    let output = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
-    return output?.succeeded == true ? output?.text : nil
+    let listing = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
+    return listing?.succeeded == true ? listing?.output : nil
   }
 
   init(_ json: String) {

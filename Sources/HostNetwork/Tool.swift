@@ -1,72 +1,40 @@
-import ChildInput
+package import ChildProcess
 import ClusterModel
-import Glibc
-import Subprocess
-import SystemPackage
 
-/// Runs one of the small programs this target lives on (`ip`, `nft`, `conntrack`) and collects what it says.
+/// Runs the system's tools, such as `nft`, `ip`, `iptables` and `conntrack`.
 package enum Tool {
-  package struct Output: Sendable {
-    package var text: String
-    package var errors: String
-    package var succeeded: Bool
-  }
+  /// They take milliseconds, or seconds for a large ruleset on a busy node.
+  package static let timeout = Duration.seconds(60)
 
-  /// - Parameter executable: a name on PATH, or an absolute path.
-  /// - Throws: `WarrenError(.failedPrecondition)` when the program is not there.
   package static func run(
-    _ executable: String, _ arguments: [String], input: String = "", outputLimit: Int = 1 << 20
-  ) async throws -> Output {
-    guard let path = Self.path(of: executable) else {
-      throw WarrenError(.failedPrecondition, "'\(executable)' is not on PATH; install it (see 'warren doctor')")
-    }
-    do {
-      let result = try await Subprocess.run(
-        .path(FilePath(path)), arguments: Arguments(arguments),
-        input: ChildInput(input), output: .string(limit: outputLimit), error: .string(limit: 1 << 16))
-      return Output(text: result.standardOutput, errors: result.standardError, succeeded: result.terminationStatus.isSuccess)
-    } catch let error as SubprocessError {
-      throw WarrenError(.failedPrecondition, "Could not run '\(executable)'; install it (see 'warren doctor')", cause: error)
-    }
+    _ program: String, _ arguments: [String], input: String = "", timeout: Duration = timeout,
+    outputLimit: Int = 1 << 20
+  ) async throws -> ChildCommand.Exit<String> {
+    try await ChildCommand(program, arguments, input: .text(input)).text(timeout: timeout, limit: outputLimit)
   }
 
-  /// For a program whose output has no bound: `run` ends one that exceeds its limit.
-  static func runIgnoringOutput(_ executable: String, _ arguments: [String]) async {
-    guard let path = path(of: executable) else { return }
-    _ = try? await Subprocess.run(
-      .path(FilePath(path)), arguments: Arguments(arguments), output: .discarded, error: .discarded)
+  /// - Throws: `internalError` with the program's message when it fails.
+  @discardableResult
+  package static func check(
+    _ program: String, _ arguments: [String], input: String = "", timeout: Duration = timeout,
+    clock: any Clock<Duration> = .continuous
+  ) async throws -> String {
+    let command = ChildCommand(program, arguments, input: .text(input))
+    let exit = try await command.text(timeout: timeout, clock: clock, limit: 1 << 20)
+    if exit.succeeded { return exit.output }
+    let message = (exit.errors.isEmpty ? exit.output : exit.errors).trimmed
+    throw WarrenError(.internalError, "'\(([program] + arguments).joined(separator: " "))' failed: \(message)")
   }
 
-  /// Starts a program that outlives this process, in a session of its own and with an empty environment.
+  /// Starts a program that outlives this process, and inherits only `PATH` of its environment.
   /// - Parameter input: the descriptor that is its standard input.
   package static func detach(_ program: String, _ arguments: [String], input: Int32? = nil) async throws {
-    let null = try FileDescriptor.open("/dev/null", .readOnly, options: .closeOnExec)
-    defer { try? null.close() }
-    let result = try await Subprocess.run(
-      .path(FilePath(path(of: "setsid") ?? "setsid")), arguments: Arguments(["--fork", program] + arguments),
-      environment: .custom([Environment.Key: String]()),
-      input: .fileDescriptor(input.map(FileDescriptor.init(rawValue:)) ?? null, closeAfterSpawningProcess: false), output: .discarded,
-      error: .discarded)
-    guard result.terminationStatus.isSuccess else { throw WarrenError(.internalError, "could not start \(program); see: warren doctor") }
-  }
-
-  /// Looked up here because Subprocess tries a name by forking once for each folder of PATH, which takes longer than the program itself.
-  static func path(of executable: String) -> String? {
-    if executable.hasPrefix("/") { return executable }
-    // Without the type, the compiler splits into arrays of characters.
-    let folders: [Substring] = (getenv("PATH").map { String(cString: $0) } ?? "").split(separator: ":") + ["/usr/sbin", "/sbin", "/usr/bin", "/bin"]
-    return folders.lazy.map { "\($0)/\(executable)" }.first { access($0, X_OK) == 0 }
-  }
-
-  /// - Throws: `WarrenError(.internalError)` with the program's own words when it fails.
-  @discardableResult
-  package static func check(_ executable: String, _ arguments: [String], input: String = "") async throws -> String {
-    let output = try await run(executable, arguments, input: input)
-    guard output.succeeded else {
-      let words = output.errors.isEmpty ? output.text : output.errors
-      throw WarrenError(.internalError, "'\(([executable] + arguments).joined(separator: " "))' failed: \(words.trimmed)")
+    let script = #"exec setsid --fork "$@" >/dev/null 2>&1"#
+    var command = ChildCommand("sh", ["-c", script, "sh", program] + arguments, input: input.map { .descriptor($0) })
+    command.environment = [:]
+    guard try await command.text(timeout: timeout, limit: 0).succeeded else {
+      throw WarrenError(.internalError, "could not start \(program); see: warren doctor")
     }
-    return output.text
   }
 }
 

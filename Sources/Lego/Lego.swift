@@ -1,17 +1,10 @@
-import ChildInput
+import ChildProcess
 import ClusterModel
 import Foundation
-import Subprocess
 import SystemPackage
 
 /// Runs lego 4.9 or later, unprivileged, in a directory in memory that lasts for one order.
 package struct Lego: ACMEClient {
-  private struct Exit {
-    var isSuccess: Bool
-    var output: String
-  }
-
-  private static let searchPath = ["/usr/local/bin", "/usr/bin", "/bin"]
   /// Debian reserves this id, so no other process can read lego's environment, as one of `nobody` could.
   private static let user: UInt32 = 65533
   private static let mostBytes = 64 << 10
@@ -23,12 +16,7 @@ package struct Lego: ACMEClient {
     _ = PrivateDirectory(for: "lego")
   }
 
-  /// Nil when lego is not installed.
-  package static var program: String? {
-    searchPath.map { "\($0)/lego" }.first(where: FileManager.default.isExecutableFile)
-  }
-
-  package var isInstalled: Bool { Self.program != nil }
+  package var isInstalled: Bool { SearchPath().find("lego") != nil }
 
   package func order(_ order: LegoOrder) async throws -> OrderResult {
     // Some DNS providers take most of an hour to publish a record.
@@ -66,31 +54,27 @@ package struct Lego: ACMEClient {
     if geteuid() == 0 { try directory.setOwner(Self.user) }
     let environment = command.environment(inheriting: ProcessInfo.processInfo.environment)
     let exit = try await run(arguments, in: directory.path, environment: environment)
-    guard exit.isSuccess else { throw OrderError(output: exit.output, of: command.order) }
+    guard exit.succeeded else { throw OrderError(output: exit.output, of: command.order) }
     return try collect(directory.path)
   }
 
-  private func run(_ arguments: [String], in directory: String, environment: [String: String]) async throws -> Exit {
-    guard let program = Self.program else { throw OrderError(.legoMissing) }
+  private func run(
+    _ arguments: [String], in directory: String, environment: [String: String]
+  ) async throws -> ChildCommand.Exit<String> {
+    guard let program = SearchPath().find("lego") else { throw OrderError(.legoMissing) }
     let identity = geteuid() == 0 ? ["--reuid=\(Self.user)", "--regid=\(Self.user)", "--clear-groups"] : []
-    let command = identity + ["--no-new-privs", "--pdeathsig", "KILL", program] + arguments
-    var variables: [Environment.Key: String] = ["PATH": Self.searchPath.joined(separator: ":")]
-    for (name, value) in environment { variables[Environment.Key(stringLiteral: name)] = value }
-    var platform = PlatformOptions()
-    platform.createSession = true
-    var output: [UInt8] = []
-    let result = try await Subprocess.run(
-      .name("setpriv"), arguments: Arguments(command), environment: .custom(variables),
-      workingDirectory: FilePath(directory), platformOptions: platform, input: .none, output: .sequence,
-      error: .combinedWithOutput
-    ) { execution in
-      for try await buffer in execution.standardOutput {
-        output = (output + buffer.withUnsafeBytes { Array($0) }).suffix(Self.mostBytes)
-      }
+    // A change of user clears the parent-death signal.
+    let confined = identity + ["--no-new-privs", "--pdeathsig", "KILL", program] + arguments
+    var command = ChildCommand("sh", ["-c", #"exec setpriv "$@" 2>&1"#, "sh"] + confined)
+    command.environment = environment
+    command.directory = directory
+    command.priority = .background
+    // The order has the deadline.
+    return try await command.runUntilCancelled { output in
+      var tail: [UInt8] = []
+      for try await piece in output { tail = (tail + piece).suffix(Self.mostBytes) }
+      return String(decoding: tail, as: UTF8.self)
     }
-    // A certificate that arrived just before a cancellation is kept.
-    if !result.terminationStatus.isSuccess { try Task.checkCancellation() }
-    return Exit(isSuccess: result.terminationStatus.isSuccess, output: String(decoding: output, as: UTF8.self))
   }
 
   private func read(_ path: String) throws -> String {

@@ -81,7 +81,9 @@ package enum Daemon {
     let directory = DataDirectory(invocation.dataDir)
     try await SystemdUnit.checkUsable(for: directory)
     // It may be failing and starting over, and would take the node before it is whole.
-    if await SystemdUnit.runs(directory) { try await Tool.check("systemctl", ["stop", SystemdUnit.name]) }
+    if await SystemdUnit.runs(directory) {
+      try await Tool.check("systemctl", ["stop", SystemdUnit.name], timeout: SystemdUnit.jobTimeout)
+    }
     var isNew = false
     if case .nobody = try directory.occupant() { isNew = true }
     let role = try await openRole(for: command, invocation, logger: logger)

@@ -20,23 +20,23 @@ enum LockOwner {
 
     """
 
-  /// The command line for any command but `unlock`.
+  /// The arguments of `unshare` for any command but `unlock`.
   static func running(_ restic: [String]) -> [String] {
     let script = """
       flock --shared 9
       name_host "$suffix"
       exec "$@"
       """
-    return ["unshare", "--uts", "sh", "-c", setUp + script, "sh"] + restic
+    return ["--uts", "sh", "-c", setUp + script, "sh"] + restic
   }
 
-  /// The command line for `unlock`. In its empty PID namespace it can signal no process, and finds every lock of its
-  /// name dead. So it gets this machine's name only while no other restic runs here.
+  /// The arguments of `unshare` for `unlock`. In its empty PID namespace it can signal no process, and finds every
+  /// lock of its name dead. So it gets this machine's name only while no other restic runs here.
   static func unlocking(_ restic: [String]) -> [String] {
     let script = """
       if flock --exclusive --nonblock 9; then name_host "$suffix"; else name_host "$random"; fi
       exec setpriv --pdeathsig KILL unshare --pid --fork --kill-child "$@"
       """
-    return ["unshare", "--uts", "sh", "-c", setUp + script, "sh"] + restic
+    return ["--uts", "sh", "-c", setUp + script, "sh"] + restic
   }
 }

@@ -1,4 +1,4 @@
-import ChildInput
+import ChildProcess
 package import ClusterModel
 import Foundation
 import Synchronization

@@ -1,9 +1,7 @@
-import ChildInput
+import ChildProcess
 package import ClusterModel
 import Foundation
-import Subprocess
 import Synchronization
-import SystemPackage
 
 /// Runs restic 0.14 or later on one repository. Every error is a `WarrenError`, or a cancellation.
 package struct Restic: Sendable {
@@ -18,7 +16,6 @@ package struct Restic: Sendable {
     var messages: ResticMessages
   }
 
-  package static let searchPath = ["/usr/local/bin", "/usr/bin", "/bin"]
   /// For a command that reads a few small files. Newer versions would retry an unreachable server for 15 minutes.
   package static let shortTimeout = Duration.seconds(40)
   package static let longTimeout = Duration.seconds(48 * 3600)
@@ -35,11 +32,6 @@ package struct Restic: Sendable {
   package init(_ access: BackupAccess, _ part: Part) {
     self.access = access
     repository = access.repository + (access.repository.hasSuffix("/") ? "" : "/") + part.rawValue
-  }
-
-  /// Nil when restic is not installed.
-  package static var program: String? {
-    searchPath.map { "\($0)/restic" }.first(where: FileManager.default.isExecutableFile)
   }
 
   /// Runs a command and streams its standard output. It removes stale locks that block it, and waits for others.
@@ -87,68 +79,42 @@ package struct Restic: Sendable {
     wrapper: ([String]) -> [String] = LockOwner.running, output: @escaping ArchiveWriter
   ) async throws -> Exit {
     try access.validate()
-    guard let program = Self.program else {
+    guard let program = SearchPath().find("restic") else {
       throw WarrenError(.failedPrecondition, "restic is not installed; install it with 'apt-get install restic'")
     }
     let files = PrivateDirectory(for: "restic")
     defer { files.remove() }
-    // A restic that outlived the daemon would read a copy while the next daemon changes it.
-    let command = ["--pdeathsig", "INT"] + wrapper([program] + (try options(writing: files.write)) + arguments)
-    let messages = Collected(ResticMessages(directory: directory))
-    do {
-      let status = try await withDeadline(timeout, clock: clock) {
-        try await spawn(command, in: directory, messages: messages, output: output)
-      }
-      return Exit(status: status, messages: messages.value.withLock { $0 })
-    } catch is DeadlineExceeded {
-      throw messages.value.withLock { $0 }.timeout(after: timeout, repository: repository)
-    } catch let error as SubprocessError {
-      try Task.checkCancellation()
-      throw WarrenError(
-        .failedPrecondition, "restic did not start in \(directory); is setpriv installed?", cause: error)
-    }
-  }
-
-  private func spawn(
-    _ command: [String], in directory: String, messages: Collected<ResticMessages>, output: ArchiveWriter
-  ) async throws -> Int32? {
-    var platform = PlatformOptions()
-    platform.createSession = true
+    var command = ChildCommand("unshare", wrapper([program] + (try options(writing: files.write)) + arguments))
+    command.environment = environment
+    command.directory = directory
+    // It must also end with the daemon, or it would read a copy while the next daemon changes it.
+    command.priority = .background
     // 0.14 removes its lock only after SIGINT.
-    platform.teardownSequence = [.send(signal: .interrupt, allowedDurationToNextStep: .seconds(3))]
-    let variables = environment.map { (Environment.Key(stringLiteral: $0.key), $0.value) }
-    let result = try await Subprocess.run(
-      .name("setpriv"), arguments: Arguments(command), environment: .custom(Dictionary(variables) { $1 }),
-      workingDirectory: FilePath(directory), platformOptions: platform, input: .none, output: .sequence,
-      error: .sequence
-    ) { execution in
-      async let errors: Void = Self.read(execution.standardError, into: messages)
-      do {
-        for try await buffer in execution.standardOutput { try await output(buffer.withUnsafeBytes { Array($0) }) }
-      } catch {
-        try? execution.send(signal: .interrupt)
-        throw error
+    command.needsCleanup = true
+    command.remedy = "restic needs util-linux, and its directory must exist"
+    let log = Collected((lines: LineSplitter(), messages: ResticMessages(directory: directory)))
+    let note: ChildCommand.ErrorReader = { piece in
+      log.value.withLock { for line in $0.lines.add(piece) { $0.messages.add(line) } }
+    }
+    func messages() -> ResticMessages {
+      // The last line may lack its line feed.
+      note([UInt8(ascii: "\n")])
+      return log.value.withLock { $0.messages }
+    }
+    do {
+      let exit = try await command.run(timeout: timeout, clock: clock, errors: note) {
+        for try await piece in $0 { try await output(piece) }
       }
-      try await errors
+      return Exit(status: exit.status, messages: messages())
+    } catch is DeadlineExceeded {
+      throw messages().timeout(after: timeout, repository: repository)
     }
-    try Task.checkCancellation()
-    guard case .exited(let status) = result.terminationStatus else { return nil }
-    return status
   }
 
-  private static func read(_ stream: SubprocessOutputSequence, into messages: Collected<ResticMessages>) async throws {
-    var lines = LineSplitter()
-    for try await buffer in stream {
-      for line in lines.add(buffer.withUnsafeBytes { Array($0) }) { messages.value.withLock { $0.add(line) } }
-    }
-    for line in lines.add([UInt8(ascii: "\n")]) { messages.value.withLock { $0.add(line) } }
-  }
-
-  /// Nothing is inherited from the daemon.
+  /// Only `PATH` is inherited from the daemon.
   var environment: [String: String] {
     let own = [
-      "PATH": Self.searchPath.joined(separator: ":"), "TZ": "UTC", "RESTIC_PROGRESS_FPS": "1",
-      "RESTIC_REPOSITORY": repository, "RESTIC_PASSWORD": access.password,
+      "TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": repository, "RESTIC_PASSWORD": access.password,
     ]
     return access.environment.merging(own) { $1 }
   }

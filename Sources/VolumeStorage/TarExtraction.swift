@@ -1,13 +1,9 @@
 import AsyncAlgorithms
 import ClusterModel
 import FileCopy
-import Subprocess
 import Synchronization
 
 extension Tar {
-  /// tar has ended before its input did. Its exit status says why.
-  private struct EndedEarly: Error {}
-
   private static let magicBytes = 4
 
   /// The directory must be new. Then nothing is written outside it: tar refuses names with `..`, makes absolute ones
@@ -72,14 +68,12 @@ extension Tar {
   ) async throws -> TarScanner.Summary {
     let scanner = Mutex(TarScanner())
     let input: ArchiveSource = { write in
-      do {
-        try await archive { piece in
-          try scanner.withLock { try $0.scan(piece) }
-          do { try await write(piece) } catch is SubprocessError { throw EndedEarly() }
-        }
-        // Before tar reports the same in its own words.
-        _ = try scanner.withLock { try $0.finish() }
-      } catch is EndedEarly {}
+      try await archive { piece in
+        try scanner.withLock { try $0.scan(piece) }
+        try await write(piece)
+      }
+      // Before tar reports the same in its own words.
+      _ = try scanner.withLock { try $0.finish() }
     }
     let arguments = [
       "--extract", "--file=-", "--same-owner", "--same-permissions", "--read-full-records", "--ignore-zeros",

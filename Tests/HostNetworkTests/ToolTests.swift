@@ -1,4 +1,6 @@
-import Glibc
+import ClusterModel
+import Foundation
+import TestKit
 import Testing
 
 @testable import HostNetwork
@@ -17,7 +19,39 @@ import Testing
     }
   }
 
+  /// In a process of its own, because it changes `PATH`.
+  @Test func aHangingNftIsKilledAndTheNextCallWorks() async {
+    await #expect(processExitsWith: .success) {
+      let directory = FileManager.default.temporaryDirectory.appending(path: "warren-\(UUID())").path
+      try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
+      defer { try? FileManager.default.removeItem(atPath: directory) }
+      let hangsOnce = """
+        #!/bin/sh
+        [ ! -L "$0.pid" ] || exec cat
+        trap '' INT TERM
+        ln -s $$ "$0.pid"
+        exec sleep 3600
+        """
+      try hangsOnce.write(toFile: "\(directory)/nft", atomically: false, encoding: .utf8)
+      try #require(chmod("\(directory)/nft", 0o700) == 0)
+      setenv("PATH", directory, 1)
+      @Sendable func child() -> Int32? {
+        try? Int32(FileManager.default.destinationOfSymbolicLink(atPath: "\(directory)/nft.pid"))
+      }
+
+      let clock = ManualClock()
+      let call = Task { try await Tool.check("nft", ["-f", "-"], input: Self.long, clock: clock) }
+      try await eventually("nft hangs") { child() != nil && clock.sleepers == 1 }
+      clock.advance(by: .seconds(60))
+      let error = await #expect(throws: WarrenError.self) { try await call.value }
+      #expect(error?.code == .deadlineExceeded && error?.message.contains("'nft -f -' did not finish") == true)
+      let pid = try #require(child())
+      #expect(kill(pid, 0) != 0)
+      #expect(try await Tool.check("nft", ["-f", "-"], input: "rules") == "rules")
+    }
+  }
+
   @Test func allOfItsInputIsThereForAProgram() async throws {
-    #expect(try await Tool.run("wc", ["-c"], input: Self.long).text == "\(1 << 20)\n")
+    #expect(try await Tool.run("wc", ["-c"], input: Self.long).output == "\(1 << 20)\n")
   }
 }

@@ -39,7 +39,7 @@ import Testing
 
   private func services() async throws -> String {
     let options = ["--silent", "--max-time", "10", "--noproxy", "*", "--write-out", "%{http_code}"]
-    return try await Tool.run("curl", options + ["--unix-socket", socket.path, "http://docker/services"]).text
+    return try await Tool.run("curl", options + ["--unix-socket", socket.path, "http://docker/services"]).output
   }
 
   /// What a container's mount refers to. Nil without a socket.

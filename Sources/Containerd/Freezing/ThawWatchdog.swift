@@ -1,3 +1,4 @@
+import ChildProcess
 import ClusterModel
 import Foundation
 
@@ -26,7 +27,7 @@ struct ThawWatchdog {
     let arguments = ["\(limit / .seconds(1))", freezers.first?.thawWord ?? ""] + freezers.map(\.controlFile)
     do {
       pid = try spawn(
-        ["/bin/sh", "-c", Self.script, "warren-thaw"] + arguments, environment: ["PATH=/usr/local/bin:/usr/bin:/bin"],
+        ["/bin/sh", "-c", Self.script, "warren-thaw"] + arguments, environment: ["PATH=\(SearchPath().text)"],
         inNewSession: true
       ) { actions in
         posix_spawn_file_actions_adddup2(actions, ends[0], 0)

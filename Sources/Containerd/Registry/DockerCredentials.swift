@@ -1,7 +1,6 @@
-import ChildInput
+import ChildProcess
 import ClusterModel
 import FoundationEssentials
-import Subprocess
 
 /// Credentials as `docker login` leaves them: in `config.json`, or in a helper program that it names.
 /// https://docs.docker.com/reference/cli/docker/login/#credential-stores
@@ -92,36 +91,29 @@ package struct DockerCredentials: Sendable {
       throw WarrenError(.failedPrecondition, "\(path ?? "") names the credential helper \"\(helper)\", which is not a program's name: correct it.")
     }
     let program = "docker-credential-\(helper)"
-    let (output, status) = try await answer(of: program, to: key)
-    guard status.isSuccess else {
-      if output.contains("credentials not found") { return nil }
+    let exit = try await answer(of: program, to: key)
+    guard exit.succeeded else {
+      if exit.output.contains("credentials not found") { return nil }
+      let status = exit.status.map { "exit status \($0)" } ?? "killed"
       throw WarrenError(.failedPrecondition, "the credential helper \(program) failed for \(key) (\(status)): run it by hand to see why.")
     }
-    guard let answer = try? JSONDecoder().decode(HelperAnswer.self, from: Data(output.utf8)) else {
+    guard let answer = try? JSONDecoder().decode(HelperAnswer.self, from: Data(exit.output.utf8)) else {
       throw WarrenError(
         .failedPrecondition, "the credential helper \(program) gave an answer for \(key) that is not JSON: run it by hand to see why.")
     }
     return answer.Username == "<token>" ? .identityToken(answer.Secret) : .basic(user: answer.Username, password: answer.Secret)
   }
 
-  private func answer(of program: String, to key: String) async throws -> (output: String, status: TerminationStatus) {
-    let environment = helperPath.map { Environment.inherit.updating(["PATH": $0]) } ?? .inherit
-    // With all it has started: what goes on in the background would keep its output open.
-    var platform = PlatformOptions()
-    platform.processGroupID = 0
-    platform.teardownSequence = [.send(signal: .kill, toProcessGroup: true, allowedDurationToNextStep: .seconds(1))]
+  private func answer(of program: String, to key: String) async throws -> ChildCommand.Exit<String> {
+    var command = ChildCommand(program, ["get"], input: .text(key))
+    command.searchPath = SearchPath(helperPath)
     do {
-      return try await withDeadline(helperLimit) { [platform] in
-        let result = try await run(
-          .name(program), arguments: ["get"], environment: environment, platformOptions: platform, input: ChildInput(key),
-          output: .string(limit: Self.mostOutput), error: .discarded)
-        return (result.standardOutput, result.terminationStatus)
-      }
-    } catch is DeadlineExceeded {
+      return try await command.text(timeout: helperLimit, limit: Self.mostOutput)
+    } catch let error as WarrenError where error.code == .deadlineExceeded {
       throw WarrenError(
         .deadlineExceeded,
         "the credential helper \(program) did not answer for \(key) within \(helperLimit.components.seconds) s: run it by hand to see why.")
-    } catch let error as SubprocessError where error.code == .outputLimitExceeded {
+    } catch let error as WarrenError where error.code == .resourceExhausted {
       throw WarrenError(
         .failedPrecondition, "the credential helper \(program) wrote more than \(Self.mostOutput >> 10) KiB for \(key): run it by hand to see why.")
     } catch {

@@ -25,7 +25,7 @@ package struct RegistryClient: Sendable {
     retry = configuration.retry
     transport = RegistryTransport(connections: connections, configuration: configuration)
     authorizer = RegistryAuthorizer(
-      transport: transport, credentials: DockerCredentials(path: configuration.dockerConfigPath, helperPath: configuration.helperPath))
+      transport: transport, credentials: DockerCredentials(path: configuration.dockerConfigPath))
     self.pause = pause
     onRetry = configuration.onRetry
   }

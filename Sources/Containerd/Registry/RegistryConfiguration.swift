@@ -7,8 +7,6 @@ package struct RegistryConfiguration: Sendable {
   package var hostDirectories: [String]
   /// Docker's `config.json` with credentials; nil for none.
   package var dockerConfigPath: String?
-  /// Where programs that `dockerConfigPath` names are looked up, as in `PATH`; nil for the `PATH` of this process.
-  package var helperPath: String?
   /// The cluster's login for the registry of this pull. It counts before Docker's, and is not sent to mirrors.
   package var login: RegistryCredential?
   package var proxies = ProxySettings()

@@ -1,8 +1,6 @@
-import ChildInput
+import ChildProcess
 import Foundation
 import Logging
-import Subprocess
-import SystemPackage
 
 /// The AppArmor profile of containers. Without one, the host's profiles attach to a container's programs by path.
 actor AppArmor {
@@ -49,16 +47,15 @@ actor AppArmor {
   }
 
   private static func load(logger: Logger) async -> Bool {
-    var reason = "apparmor_parser is not installed; install the apparmor package and restart warren"
-    if let parser = ["/usr/sbin/apparmor_parser", "/sbin/apparmor_parser"].first(where: FileManager.default.isExecutableFile) {
-      do {
-        let result = try await Subprocess.run(
-          .path(FilePath(parser)), arguments: ["--replace", "--skip-cache"], input: ChildInput(profile),
-          output: .discarded, error: .string(limit: 1 << 16))
-        if result.terminationStatus.isSuccess { return true }
-        reason = result.standardError
-      } catch { reason = "\(error)" }
-    }
+    var parser = ChildCommand("apparmor_parser", ["--replace", "--skip-cache"], input: .text(profile))
+    parser.remedy = "install the apparmor package and restart warren"
+    let reason: String
+    do {
+      // Generous, because a failure lasts until the daemon restarts.
+      let exit = try await parser.text(timeout: .seconds(300), limit: 1 << 20)
+      if exit.succeeded { return true }
+      reason = exit.errors
+    } catch { reason = "\(error)" }
     logger.warning("apparmor.not-loaded", metadata: ["reason": "\(reason)", "effect": "containers run without a profile"])
     return false
   }

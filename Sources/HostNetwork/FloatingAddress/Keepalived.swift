@@ -1,3 +1,4 @@
+import ChildProcess
 package import ClusterModel
 import Foundation
 
@@ -17,7 +18,7 @@ package struct Keepalived: VRRPHost {
     self.clock = clock
   }
 
-  package var isInstalled: Bool { Tool.path(of: "keepalived") != nil }
+  package var isInstalled: Bool { SearchPath().find("keepalived") != nil }
   package var interfaces: [LANInterface] { LANInterface.all(beside: links) }
 
   package var heldAddress: IPv4Address? {
@@ -34,9 +35,9 @@ package struct Keepalived: VRRPHost {
       atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     try write(instance)
     let log = "\(directory)/stderr"
-    let shell = ["-c", Self.wrapper, "warren-vrrp", Tool.path(of: "ip") ?? "ip", links.floatingLabel, log]
+    let shell = ["-c", Self.wrapper, "warren-vrrp", SearchPath().find("ip") ?? "ip", links.floatingLabel, log]
     let command = [
-      Tool.path(of: "keepalived") ?? "keepalived", "--dont-fork", "--vrrp", "--use-file", configurationFile,
+      SearchPath().find("keepalived") ?? "keepalived", "--dont-fork", "--vrrp", "--use-file", configurationFile,
       "--pid", parentFile, "--vrrp_pid", childFile,
     ]
     try await Tool.detach("/bin/sh", shell + command)

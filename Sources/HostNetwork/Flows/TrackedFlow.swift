@@ -1,3 +1,4 @@
+import ChildProcess
 import ClusterModel
 
 /// A TCP or UDP entry of the kernel's connection tracking.
@@ -23,11 +24,14 @@ struct TrackedFlow {
     // Room for the kernel's default maximum of 262,144 entries.
     let listing = try await Tool.run("conntrack", ["-L", "-f", "ipv4"], outputLimit: 1 << 27)
     guard listing.succeeded else { throw WarrenError(.internalError, "conntrack failed: \(listing.errors.trimmed)") }
-    return try await offloaded { listing.text.split(separator: "\n").compactMap(TrackedFlow.init) }
+    return try await offloaded { listing.output.split(separator: "\n").compactMap(TrackedFlow.init) }
   }
 
   /// - Parameter filter: options of conntrack(8).
-  static func delete(_ filter: [String]) async { await Tool.runIgnoringOutput("conntrack", ["-D"] + filter) }
+  static func delete(_ filter: [String]) async {
+    // It prints every flow that it deletes.
+    _ = try? await ChildCommand("conntrack", ["-D"] + filter).run(timeout: Tool.timeout) { for try await _ in $0 {} }
+  }
 
   /// - Parameter line: of `conntrack -L`.
   init?(_ line: Substring) {

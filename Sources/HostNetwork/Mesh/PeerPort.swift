@@ -18,16 +18,13 @@ package struct PeerPort: Sendable {
 
   /// Opens it where the input policy is to drop, as ufw sets it. The administrator's own rules come first.
   func allow() async throws {
-    guard let rules = await inputRules(), rules.hasPrefix("-P INPUT DROP"), !rules.contains("\"\(comment)\"") else {
-      return
-    }
+    let rules = try await IPTables.rules(of: "INPUT")
+    guard rules.hasPrefix("-P INPUT DROP"), !rules.contains("\"\(comment)\"") else { return }
     try await Tool.check("iptables", ["-w", "-A"] + rule)
   }
 
   func forbid() async throws {
-    guard await inputRules()?.contains(comment) == true else { return }
+    guard try await IPTables.rules(of: "INPUT").contains(comment) else { return }
     while try await Tool.run("iptables", ["-w", "-D"] + rule).succeeded {}
   }
-
-  private func inputRules() async -> String? { try? await Tool.check("iptables", ["-w", "-S", "INPUT"]) }
 }

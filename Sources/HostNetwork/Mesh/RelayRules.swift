@@ -13,7 +13,7 @@ package struct RelayRules: Sendable {
   package func install(_ range: ClusterRange) async throws {
     try await ForwardPolicy(relay: device).allow()
     let relaying = "oifname \"\(device)\" ip saddr \(range.lanes) ip daddr \(range.lanes)"
-    if try await Tool.run("nft", ["list", "table", "ip", device]).text.contains(relaying) { return }
+    if try await Tool.run("nft", ["list", "table", "ip", device]).output.contains(relaying) { return }
     let rules = """
       table ip \(device) {
         chain forward {

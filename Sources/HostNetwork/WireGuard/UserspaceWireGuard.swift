@@ -1,3 +1,4 @@
+import ChildProcess
 import ClusterModel
 import Glibc
 import Sockets
@@ -9,7 +10,7 @@ struct UserspaceWireGuard: WireGuardDevice {
 
   /// Starts the process, which outlives this one. It ends when its device is deleted.
   func start() async throws {
-    guard let program = Tool.path(of: "wireguard-go") else {
+    guard let program = SearchPath().find("wireguard-go") else {
       throw WarrenError(.failedPrecondition, "this kernel has no WireGuard, and wireguard-go is not installed; run: apt-get install wireguard-go")
     }
     try await Tool.detach(program, ["--foreground", name])

@@ -3,13 +3,6 @@ import Foundation
 import HostNetwork
 
 extension DoctorProbe {
-  /// Where a program is found; the places of administration programs are searched even when PATH lacks them.
-  static func program(_ name: String) -> String? {
-    let path = ProcessInfo.processInfo.environment["PATH"] ?? ""
-    let folders = path.split(separator: ":").map(String.init) + ["/usr/local/sbin", "/usr/sbin", "/sbin"]
-    return folders.map { "\($0)/\(name)" }.first { access($0, X_OK) == 0 }
-  }
-
   static func text(_ path: String) -> String { KernelFile.text(path) }
 
   static func cgroups() -> DoctorFacts.Cgroups {

@@ -1,10 +1,10 @@
 import CLinux
+import ChildProcess
 import ClusterModel
 import Containerd
 import Foundation
 import HostNetwork
 import Logging
-import Restic
 
 /// Looks at this machine. It changes nothing: what has to be tried out is tried in namespaces that end with the trial.
 struct DoctorProbe: Sendable {
@@ -35,11 +35,12 @@ struct DoctorProbe: Sendable {
     async let inputFilters = isRoot ? InputFilter.find(closing: clusterPorts) : nil
     let vrrp = Keepalived(network: network).running
     async let vrrpFilter = isRoot ? VRRPFilter.find(for: vrrp) : nil
-    let runtimes = ["runc", "crun"].filter { Self.program($0) != nil }
+    let runtimes = ["runc", "crun"].filter { SearchPath().find($0) != nil }
     let names = [
       "ip", "nft", "iptables", "conntrack", "nsenter", "setsid", "wireguard-go", "ssh", "rsync", "lego", "keepalived",
+      "restic",
     ]
-    let tools = (Restic.program == nil ? [] : ["restic"]) + names.filter { Self.program($0) != nil }
+    let tools = names.filter { SearchPath().find($0) != nil }
     return DoctorFacts(
       isRoot: isRoot, kernel: Self.text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines), overlay: await overlay,
       links: await links, packetRules: await rules, namespaces: Set((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/ns")) ?? []),
@@ -47,7 +48,7 @@ struct DoctorProbe: Sendable {
       runtimes: runtimes, tools: Set(tools),
       forwards: Self.text("/proc/sys/net/ipv4/ip_forward").hasPrefix("1"),
       hasBridge: access("/sys/class/net/\(network.bridge)", F_OK) == 0, subnetProblem: subnetProblem(),
-      sharesSubnetWithPodman: ["podman", "buildah"].contains { Self.program($0) != nil }
+      sharesSubnetWithPodman: ["podman", "buildah"].contains { SearchPath().find($0) != nil }
         && network.subnet.overlaps(Self.podmanSubnet),
       forwardFilters: await filters,
       hasNameServer: !network.nameServers.isEmpty || ResolverConfiguration.hasNameServer(HostFiles.nodeResolver()),
@@ -73,7 +74,7 @@ struct DoctorProbe: Sendable {
 
   private func trial(_ isRoot: Bool, _ program: String, _ arguments: [String], input: String = "") async -> DoctorFacts.Trial {
     guard isRoot else { return .untried("needs root") }
-    guard Self.program(program) != nil else { return .fails("the program \(program) is not installed") }
+    guard SearchPath().find(program) != nil else { return .fails("the program \(program) is not installed") }
     do {
       let output = try await Tool.run(program, arguments, input: input)
       guard !output.succeeded else { return .works() }
@@ -86,7 +87,8 @@ struct DoctorProbe: Sendable {
   }
 
   private func containerd() async -> DoctorFacts.Containerd {
-    var found = DoctorFacts.Containerd(binary: Self.program("containerd"), socket: containerdSocket, answer: .fails("does not exist"))
+    var found = DoctorFacts.Containerd(
+      binary: SearchPath().find("containerd"), socket: containerdSocket, answer: .fails("does not exist"))
     found.isOwn = hasOwnContainerd
     guard access(containerdSocket, F_OK) == 0 else { return found }
     found.answer = await version()

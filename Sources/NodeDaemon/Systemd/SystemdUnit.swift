@@ -6,6 +6,8 @@ import HostNetwork
 /// `warren.service`, through systemctl(1).
 enum SystemdUnit {
   static let name = "warren.service"
+  /// For a start or a stop. It exceeds the unit's own timeouts.
+  static let jobTimeout = Duration.seconds(30 * 60)
   /// For the options that the data directory cannot keep.
   private static let dropIn = "/etc/systemd/system/warren.service.d/detach.conf"
 
@@ -49,14 +51,14 @@ enum SystemdUnit {
     }
     for arguments in [["daemon-reload"], ["enable", name]] { try await Tool.check("systemctl", arguments) }
     let since = "@\(time(nil))"
-    if try await Tool.run("systemctl", ["start", name]).succeeded { return }
+    if try await Tool.run("systemctl", ["start", name], timeout: jobTimeout).succeeded { return }
     let log = (try? await Tool.check("journalctl", ["--unit", name, "--since", since, "--output", "cat", "--no-pager"])) ?? ""
     let reason = log.split(separator: "\n").last { $0.hasPrefix("error: ") }?.dropFirst("error: ".count) ?? "see: journalctl -u warren"
     throw WarrenError(.failedPrecondition, "the daemon did not start; \(reason)")
   }
 
   static func disable() async throws {
-    try await Tool.check("systemctl", ["disable", "--now", name])
+    try await Tool.check("systemctl", ["disable", "--now", name], timeout: jobTimeout)
     _ = try? await Tool.run("systemctl", ["reset-failed", name])
     if unlink(dropIn) == 0 { try await Tool.check("systemctl", ["daemon-reload"]) }
   }

@@ -1,3 +1,4 @@
+import ChildProcess
 import ClusterModel
 import ClusterSecurity
 import Containerd
@@ -43,7 +44,8 @@ struct WorkerNode: Service {
     self.bridge = bridge
     let data = configuration.dataDirectory
     let nodeID = configuration.nodeID
-    var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: Self.searchPath(environment))
+    let searchPath = SearchPath(environment["PATH"]).directories
+    var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
     containerd = try await ContainerdDaemon.find(daemon, logger: logger)
     client = try ContainerdClient(socketPath: containerd.socketPath, namespace: configuration.containerdNamespace, logger: logger)
@@ -180,12 +182,6 @@ struct WorkerNode: Service {
     }
     // Linux says so of a program that was replaced: its successor has the name now.
     return path.hasSuffix(" (deleted)") ? String(path.dropLast(" (deleted)".count)) : path
-  }
-
-  private static func searchPath(_ environment: Environment) -> [String] {
-    let given = (environment["PATH"] ?? "").split(separator: ":").map(String.init)
-    let usual = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
-    return given + usual.filter { !given.contains($0) }
   }
 
   private static func dockerConfig(_ environment: Environment) -> String {

@@ -1,11 +1,9 @@
+import ChildProcess
 import ClusterModel
 import Foundation
-import Subprocess
-import SystemPackage
 
 /// Runs one end of rsync 3.2 or later on a connected socket. Neither end takes arguments from the other.
 package struct Rsync: Codable, Equatable, Sendable {
-  private static let searchPath = ["/usr/local/bin", "/usr/bin", "/bin", "/usr/sbin", "/sbin"]
   /// A database page, and the most that rsync takes.
   private static let blockRange = (8 << 10)...(128 << 10)
   /// Joins the client to descriptor 3, in place of ssh.
@@ -26,14 +24,8 @@ package struct Rsync: Codable, Equatable, Sendable {
 
   package init() {}
 
-  /// Nil when rsync is not installed.
-  package static var program: String? {
-    searchPath.map { "\($0)/rsync" }.first(where: FileManager.default.isExecutableFile)
-  }
-
-  @discardableResult
-  package static func requireProgram() throws -> String {
-    if let program { return program }
+  package static func requireProgram() throws {
+    if SearchPath().find("rsync") != nil { return }
     throw WarrenError(.unimplemented, "rsync is not installed; install it with 'apt-get install rsync'")
   }
 
@@ -69,40 +61,20 @@ package struct Rsync: Codable, Equatable, Sendable {
     _ side: RsyncJail.Side, _ arguments: [String], in tree: OriginalData, over socket: Int32, mayChange: Bool,
     progress: @Sendable (Int64) async throws -> Void
   ) async throws -> Bool {
-    let command = [try Self.requireProgram()] + arguments
-    let jailed = try await onOwnThread { try RsyncJail.arguments(side, tree: tree, command: command) }
-    var platform = PlatformOptions()
-    platform.createSession = true
-    let result: ExecutionResult<String, SequenceOutput, SequenceOutput>
-    do {
-      result = try await Subprocess.run(
-        .name("setpriv"), arguments: Arguments(jailed),
-        environment: .custom(["PATH": Self.searchPath.joined(separator: ":"), "LC_ALL": "C"]),
-        platformOptions: platform,
-        input: .fileDescriptor(FileDescriptor(rawValue: socket), closeAfterSpawningProcess: false),
-        output: .sequence, error: .sequence
-      ) { execution in
-        async let words = Program.firstLines(of: execution.standardError)
-        do {
-          for try await buffer in execution.standardOutput {
-            if let done = Self.doneBytes(in: buffer.withUnsafeBytes { Array($0) }) { try await progress(done) }
-          }
-        } catch {
-          try? execution.send(signal: .kill)
-          throw error
-        }
-        return try await words
+    try Self.requireProgram()
+    // By name, because the jail has only a part of the search path.
+    var command = try await onOwnThread { try RsyncJail.command(side, tree: tree, running: ["rsync"] + arguments) }
+    command.input = .descriptor(socket)
+    let exit = try await command.runUntilCancelled { output in
+      for try await piece in output {
+        if let done = Self.doneBytes(in: piece) { try await progress(done) }
       }
-    } catch let error as SubprocessError {
-      try Task.checkCancellation()
-      throw WarrenError(.unimplemented, "rsync did not start; install util-linux", cause: error)
     }
-    try Task.checkCancellation()
-    guard case .exited(let status) = result.terminationStatus else {
+    guard let status = exit.status else {
       throw WarrenError(.unavailable, "rsync was killed while it copied \(tree.name); check the node's memory")
     }
     if status == 0 || (mayChange && status == Self.vanishedFiles) { return true }
-    let words = result.closureResult
+    let words = Program.firstLines(of: exit.errors)
     // The sender gets this status too, with the names of the files, and does not commit.
     if side == .receiver, status == Self.partialTransfer { return false }
     // A file shrank while it was read. Other errors would be the same after the writers have stopped.

@@ -1,3 +1,5 @@
+import ChildProcess
+
 /// Confines rsync, which runs as root, to one tree and the system's programs.
 ///
 /// Otherwise a peer, or a container that swaps a directory for a link, could lead it to other files of the node. The
@@ -41,11 +43,14 @@ enum RsyncJail {
     exec chroot . setpriv --bounding-set -sys_chroot,-sys_module,-sys_rawio,-sys_ptrace,-net_admin "$@"
     """
 
-  /// The arguments of `setpriv`.
-  static func arguments(_ side: Side, tree: OriginalData, command: [String]) throws -> [String] {
+  static func command(_ side: Side, tree: OriginalData, running program: [String]) throws -> ChildCommand {
     let identity = try FileStamp(try tree.open()).version.identity
-    let unshare = ["unshare", "--mount", "--propagation", "slave", "--pid", "--fork", "--kill-child"]
+    let unshare = ["--mount", "--propagation", "slave", "--pid", "--fork", "--kill-child"]
     let shell = ["sh", "-c", script, "sh", side.rawValue, tree.path, "\(identity.device):\(identity.inode)"]
-    return ["--pdeathsig", "KILL"] + unshare + shell + command
+    var command = ChildCommand("unshare", unshare + shell + program)
+    command.environment = ["LC_ALL": "C"]
+    command.priority = .background
+    command.remedy = "install util-linux"
+    return command
   }
 }

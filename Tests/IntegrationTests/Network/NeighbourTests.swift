@@ -121,7 +121,7 @@ import Testing
       except OSError: print('nothing')
       """
     let received = try await Tool.run("python3", ["-c", receiver, address, sender, namespace])
-    return received.text.trimmed == sender
+    return received.output.trimmed == sender
   }
 
   /// In a node made of a namespace, where forwarding is what the test says.

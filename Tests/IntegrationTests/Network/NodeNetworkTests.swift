@@ -144,11 +144,11 @@ import Testing
               [
                 "netns", "exec", "wtest4-\(id)", "python3", "-c",
                 "import socket\ns = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(('', 53))\nwhile True: s.sendto(b'\(id)', s.recvfrom(9)[1])",
-              ])
+              ], timeout: .seconds(3600))
           }
           try await network.firewall.publish(
             id, address: attachment.address, ports: [PublishedPort(hostPort: 18053, containerPort: 53, transport: .udp)])
-          #expect(try await Tool.run("python3", ["-c", client, id]).text.trimmed == id)
+          #expect(try await Tool.run("python3", ["-c", client, id]).output.trimmed == id)
           group.cancelAll()
         }
         try await network.detach(id)
@@ -201,7 +201,7 @@ import Testing
   @Test func aPortThatAnotherProgramHasIsNamed() async throws {
     let server = try await withThrowingTaskGroup(of: String.self) { group in
       group.addTask {
-        (try? await Tool.run("python3", ["-c", "import socket, time; s = socket.create_server(('127.0.0.1', 18099)); time.sleep(60)"]).text) ?? ""
+        (try? await Tool.run("python3", ["-c", "import socket, time; s = socket.create_server(('127.0.0.1', 18099)); time.sleep(60)"]).output) ?? ""
       }
       _ = try await Self.shell("for i in $(seq 100); do ss -ltn | grep -q :18099 && break; sleep 0.05; done")
       defer { group.cancelAll() }

@@ -12,7 +12,9 @@ struct TestNetwork: Sendable {
   let node: NodeNetwork
   var bridge: String { "wtest\(number)" }
 
-  static func shell(_ command: String) async throws -> String { try await Tool.run("sh", ["-c", command]).text.trimmed }
+  static func shell(_ command: String) async throws -> String {
+    try await Tool.run("sh", ["-c", command]).output.trimmed
+  }
 
   static func configuration(_ number: Int, subnet: String? = nil) throws -> NetworkConfiguration {
     NetworkConfiguration(
@@ -64,7 +66,9 @@ struct TestNetwork: Sendable {
           c, a = server.accept(); c.sendall(('\(name) ' + a[0]).encode()); c.close()
       """
     let inside = namespace.map { "ip netns exec \($0) " } ?? ""
-    group.addTask { _ = try? await Tool.run("sh", ["-c", "exec \(inside)python3 -c \"$0\"", server]) }
+    group.addTask {
+      _ = try? await Tool.run("sh", ["-c", "exec \(inside)python3 -c \"$0\"", server], timeout: .seconds(3600))
+    }
     for port in ports { _ = try await shell("for i in $(seq 600); do \(inside)ss -ltn | grep -q :\(port) && break; sleep 0.05; done") }
   }
 

@@ -247,13 +247,16 @@ import Worker
             s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("", 53))
             while True: s.sendto(b"\(id)", s.recvfrom(9)[1])
             """
-          group.addTask { _ = try? await Tool.run("ip", ["netns", "exec", "\(node.bridge)-\(id)-0", "python3", "-c", server]) }
+          group.addTask {
+            _ = try? await Tool.run(
+              "ip", ["netns", "exec", "\(node.bridge)-\(id)-0", "python3", "-c", server], timeout: .seconds(3600))
+          }
         }
         try await reconcilers.transition(containers[0], to: .serving)
-        #expect(try await Tool.run("python3", ["-c", client, "a"]).text == "a\n")
+        #expect(try await Tool.run("python3", ["-c", client, "a"]).output == "a\n")
         try await reconcilers.transition(containers[1], to: .serving)
         try await reconcilers.transition(containers[0], to: .notServing)
-        #expect(try await Tool.run("python3", ["-c", client, "b"]).text == "b\n")
+        #expect(try await Tool.run("python3", ["-c", client, "b"]).output == "b\n")
         group.cancelAll()
       }
     }

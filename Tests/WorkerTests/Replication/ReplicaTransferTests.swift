@@ -1,3 +1,4 @@
+import ChildProcess
 import ClusterModel
 import TestKit
 import Testing
@@ -155,9 +156,17 @@ import Testing
     let pair = try await ReplicationPair()
     let script = "cd /volume; mknod zero c 1 5; head -c 1 zero >read 2>error || true"
     let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
-    let jailed = try RsyncJail.arguments(.receiver, tree: tree, command: ["sh", "-c", script])
-    try await Program.run("env", ["PATH=/usr/bin:/usr/sbin", "setpriv"] + jailed, to: "run in the jail")
+    let jailed = try RsyncJail.command(.receiver, tree: tree, running: ["sh", "-c", script])
+    #expect(try await jailed.text(timeout: .seconds(600), limit: 1024).succeeded)
     #expect(try await pair.shell("cat source/error").contains("Permission denied"))
+  }
+
+  @Test func theJailHasBackgroundPriority() async throws {
+    let pair = try await ReplicationPair()
+    let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
+    let jailed = try RsyncJail.command(.sender, tree: tree, running: ["cat", "/proc/self/oom_score_adj"])
+    #expect(try await jailed.text(timeout: .seconds(600), limit: 1024).output == "1000\n")
+    withExtendedLifetime(pair) {}
   }
 
   @Test func theJailShowsOnlyTheTree() async throws {
@@ -165,9 +174,9 @@ import Testing
     try await pair.shell("echo in >source/f; echo out >secret; ln -s \(pair.base)/secret source/link")
     let script = "cd /volume/data; cat f link ../secret; touch new; true"
     let tree = OriginalData(ownPath: "\(pair.base)/source", name: "rows")
-    let jailed = try RsyncJail.arguments(.sender, tree: tree, command: ["sh", "-c", script])
-    let output = try await Program.text("env", ["PATH=/usr/bin:/usr/sbin", "setpriv"] + jailed, to: "run in the jail")
-    #expect(output == "in\n")
+    let jailed = try RsyncJail.command(.sender, tree: tree, running: ["sh", "-c", script])
+    let exit = try await jailed.text(timeout: .seconds(600), limit: 1024)
+    #expect(exit.succeeded && exit.output == "in\n")
     #expect(try await pair.shell("ls source") == "f\nlink\n")
   }
 }

@@ -54,6 +54,7 @@ mark db /d one
 on h1 sysctl -qw kernel.ns_last_pid=20000
 
 check "a backup is under way" pause_backup
+check "at background priority" equal "$(on h1 cat "/proc/$restic/oom_score_adj")" 1000
 check "the clone tries to remove stale locks" check_meets_lock h2
 check "and leaves the backup's" has_lock
 ends KILL h2

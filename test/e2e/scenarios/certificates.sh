@@ -27,6 +27,7 @@ check "the order reaches its validation" eventually 90 grep -q 'validate.*late.e
 lego=$(lego_order "$leader")
 on "$leader" kill -STOP "$lego"
 check "lego has no privileges" equal "$(on "$leader" stat -c %u "/proc/$lego")" 65533
+check "and background priority" equal "$(on "$leader" cat "/proc/$lego/oom_score_adj")" 1000
 check "the leader is killed" ends KILL "$leader"
 check "lego ends with it" eventually 20 not lego_order "$leader"
 on ca kill -CONT "$resolver"

@@ -1,5 +1,6 @@
+import ChildProcess
 import ClusterModel
-import Subprocess
+import Synchronization
 
 /// Undoes the compression of an archive, recognised by its first bytes.
 ///
@@ -20,7 +21,7 @@ enum Decompression: String, Sendable {
   /// Runs `body` on the plain bytes of `archive`. It must read to the end.
   /// - Throws: what `body` throws, or `WarrenError` if the compressed data is damaged.
   static func read<R: Sendable>(
-    _ archive: AsyncThrowingStream<[UInt8], any Error>, _ body: (any AsyncSequence<[UInt8], any Error> & Sendable) async throws -> R
+    _ archive: AsyncThrowingStream<[UInt8], any Error>, _ body: (ChildCommand.Output) async throws -> R
   ) async throws -> R {
     var head: [UInt8] = []
     while head.count < magicBytes, let chunk = try await archive.first(where: { _ in true }) { head += chunk }
@@ -30,43 +31,24 @@ enum Decompression: String, Sendable {
     return try await format.filter(whole, body)
   }
 
-  private func filter<R: Sendable>(_ compressed: Resumed, _ body: (any AsyncSequence<[UInt8], any Error> & Sendable) async throws -> R) async throws
-    -> R
-  {
-    let program = rawValue
-    let outcome: Result<R, any Error>
-    let status: TerminationStatus
-    let complaint: String
+  private func filter<R: Sendable>(
+    _ compressed: Resumed, _ body: (ChildCommand.Output) async throws -> R
+  ) async throws -> R {
+    var command = ChildCommand(rawValue, ["-d", "-c", "-q"])
+    command.input = .stream { write in for try await chunk in compressed { try await write(chunk) } }
+    command.remedy = "install it with 'apt-get install \(rawValue)', or load the archive uncompressed"
+    let errors = Mutex<[UInt8]>([])
+    let note: ChildCommand.ErrorReader = { piece in errors.withLock { $0 += piece.prefix(1024 - $0.count) } }
     do {
-      let run = try await run(
-        .name(program), arguments: ["-d", "-c", "-q"], input: .inputWriter, output: .sequence, error: .string(limit: 65536)
-      ) { execution -> Result<R, any Error> in
-        async let fed: Void = {
-          for try await chunk in compressed { _ = try await execution.standardInputWriter.write(chunk) }
-          try await execution.standardInputWriter.finish()
-        }()
-        do {
-          let result = try await body(execution.standardOutput.map { $0.withUnsafeBytes { Array($0) } })
-          try await fed
-          return .success(result)
-        } catch {
-          return .failure(error)
-        }
-      }
-      (outcome, status, complaint) = (run.closureResult, run.terminationStatus, run.standardError)
-    } catch let error as SubprocessError {
+      let exit = try await command.runUntilCancelled(errors: note, reading: body)
+      guard exit.succeeded else { throw TarReader.damaged("its compressed data is damaged") }
+      return exit.output
+    } catch {
       try Task.checkCancellation()
-      throw WarrenError(
-        .failedPrecondition, "cannot run \(program) to read the compressed archive: install it (apt install \(program)), or load it uncompressed.",
-        cause: error)
+      // The decompressor knows why its output ended early.
+      guard let line = errors.withLock({ $0 }).split(separator: UInt8(ascii: "\n")).first else { throw error }
+      throw TarReader.damaged(String(decoding: line, as: UTF8.self))
     }
-    try Task.checkCancellation()
-    if !status.isSuccess, !complaint.isEmpty {
-      throw TarReader.damaged("\(complaint.split(separator: "\n").first.map(String.init) ?? "its compressed data is damaged")")
-    }
-    let result = try outcome.get()
-    guard status.isSuccess else { throw TarReader.damaged("its compressed data is damaged") }
-    return result
   }
 
   /// A stream of which some has been read already.
