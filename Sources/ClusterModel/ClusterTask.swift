@@ -129,31 +129,6 @@ package enum TaskState: UInt8, Sendable, Comparable, CaseIterable, Codable {
   package var isTerminal: Bool { self >= .complete }
 }
 
-package struct ExitStatus: Hashable, Sendable {
-  /// The reason of a container that its machine took down, for which it is not to blame.
-  package static let lostWithItsMachine = "lost when its machine went down"
-  /// How the reason of an attempt begins whose process never ran.
-  package static let couldNotStart = "could not start: "
-
-  package static let mostLastLines = 10
-  package static let longestLastLine = 240
-
-  /// 128 + n after a death by signal n; -1 when the process never started.
-  package var code: Int32
-  /// For people: `exited`, `killed by SIGKILL`, `out of memory`, `could not start: …`.
-  package var reason: String
-  package var at: Timestamp
-  /// Of its log, when it failed.
-  package var lastLines: [String] = []
-  package var unknown = UnknownFields()
-
-  package init(code: Int32, reason: String, at: Timestamp) {
-    self.code = code
-    self.reason = reason
-    self.at = at
-  }
-}
-
 /// A worker's report on a task.
 package struct TaskStatus: Hashable, Sendable {
   package static let mostWarnings = 8

@@ -33,15 +33,5 @@ extension TaskStatus {
     state.isTerminal || (control.isStopped ? isStopped : !isStopped && controlGeneration == control.generation)
   }
 
-  package var wasStoppedOnRequest: Bool { lastExit?.reason == ExitStatus.stoppedOnRequest }
-}
-
-extension ExitStatus {
-  package static let stoppedOnRequest = "stopped on request"
-  package static let lostItsLease = "stopped because its node lost the lease on its data"
-
-  /// Whether the container itself, or its configuration, caused it.
-  package var isOwnFault: Bool {
-    ![Self.lostWithItsMachine, Self.stoppedOnRequest, Self.lostItsLease].contains(reason)
-  }
+  package var wasStoppedOnRequest: Bool { lastExit?.cause == .stoppedOnRequest }
 }

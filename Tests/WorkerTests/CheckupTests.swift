@@ -249,5 +249,12 @@ struct CheckupTests {
     _ = next.handle(.begin(.exited(ExitStatus(code: 0, reason: "exited", at: at(3)))), now: at(5))
     #expect(
       next.record.status.lastExit?.reason == "unhealthy: stuck" && next.record.next == .restart(after: .seconds(1), message: "unhealthy: stuck"))
+    #expect(machine.record.stopCause == .unhealthy && next.record.status.lastExit?.cause == .unhealthy)
+    // The journal of an older release has only the message.
+    var older = machine.record
+    older.stopCause = nil
+    next = TaskMachine(record: older, boot: BootID(rawValue: "1"))
+    _ = next.handle(.begin(.exited(ExitStatus(code: 0, reason: "exited", at: at(3)))), now: at(5))
+    #expect(next.record.status.lastExit?.cause == .unhealthy)
   }
 }

@@ -32,6 +32,7 @@ struct JournalTests {
     spec.ports = [PublishedPort(hostPort: 8080, containerPort: 80)]
     var record = TaskRecord(assigned: ClusterTask(id: "t", serviceID: "s", serviceName: "web", slot: 2, revision: 7, spec: spec))
     record.attempt = 4
+    record.stopCause = .unhealthy
     record.startedIn = BootID(rawValue: "boot/7")
     record.status = TaskStatus(state: .waiting, attempt: 4, message: "exited with 3", since: Timestamp(seconds: 5, nanoseconds: 6))
     record.status.lastExit = ExitStatus(code: 3, reason: "exited with 3", at: Timestamp(seconds: 5))

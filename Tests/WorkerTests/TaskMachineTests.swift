@@ -71,7 +71,8 @@ import Testing
 
   @Test func aContainerThatLostItsNetworkRestartsAfterACleanExit() {
     var machine = running { $0.restart.condition = .onFailure }
-    #expect(machine.handle(.broken(attempt: 0, reason: "stopped with vpn"), now: start).last == .stop)
+    #expect(
+      machine.handle(.broken(attempt: 0, cause: .other, reason: "stopped with vpn"), now: start).last == .stop)
     _ = machine.handle(.stopped(ExitStatus(code: 0, reason: "", at: start)), now: start)
     #expect(states(machine.handle(.removed(), now: start)) == [.waiting])
   }

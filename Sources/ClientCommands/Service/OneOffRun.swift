@@ -119,14 +119,15 @@ extension Warren_V1_Task {
   /// - Parameter seen: the status that an attached client has got.
   fileprivate func exitStatus(seen: Int32?) throws -> Int32 {
     let reason = status.message.isEmpty ? "it was stopped" : status.message
-    guard let seen, !status.lastExit.reason.hasPrefix(ExitStatus.couldNotStart) else {
+    let cause = ExitStatus(wire: status.lastExit).cause
+    guard let seen, cause != .couldNotStart else {
       let message = "\(displayName) could not start; \(reason)"
       // As a shell does. The words are those of runc and crun.
       guard reason.contains(/exec: "|executable file/) else { throw WarrenError(.failedPrecondition, message) }
       Terminal.note(TextTable.singleLine("error: \(message)"))
       return reason.contains(/not found|no such file/) ? 127 : 126
     }
-    if status.state == .complete || reason.contains(/^(exited with \d+|killed by \S+)$/) { return seen }
+    if status.state == .complete || status.state == .failed && cause == .exited { return seen }
     Terminal.note(TextTable.singleLine("error: \(displayName) did not finish; \(reason)"))
     return seen == 0 ? 1 : seen
   }

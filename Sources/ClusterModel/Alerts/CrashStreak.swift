@@ -20,7 +20,7 @@ extension ClusterTask {
     guard report.attempt > status.attempt, let exit = report.lastExit else { return crashes }
     let ran = runningSince.map { max(.zero, now - $0) } ?? .zero
     // Some programs do their work, exit with 0 and rely on the restart. One that its check stops may exit with 0 too.
-    let hasFinished = exit.code == 0 && exit.reason == "exited" && ran >= .seconds(10)
+    let hasFinished = exit.isClean && ran >= .seconds(10)
     guard exit.isOwnFault, !hasFinished else { return nil }
     var streak = CrashStreak(since: now)
     if let crashes, ran < CrashStreak.window {

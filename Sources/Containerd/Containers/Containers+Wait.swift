@@ -50,7 +50,8 @@ extension Containers {
 
   private func exitStatus(of id: String, code: Int32, at: Timestamp) async -> ExitStatus {
     let killed = await OOMKills.count(cgroup: "/\(client.namespace)/\(id)") > 0
-    return ExitStatus(code: code, reason: Self.reason(code: code, outOfMemory: killed), at: at)
+    let reason = Self.reason(code: code, outOfMemory: killed)
+    return ExitStatus(code: code, cause: killed ? .outOfMemory : .exited, reason: reason, at: at)
   }
 
   /// - Returns: nil when it still runs after `limit`.

@@ -13,19 +13,17 @@ extension ClusterTask {
   }
 
   /// It did its work, exited with 0, and waits for the restart.
-  var isBetweenCleanRuns: Bool { crashes == nil && status.state < .running && status.lastExit?.reason == "exited" }
+  var isBetweenCleanRuns: Bool { crashes == nil && status.state < .running && status.lastExit?.isClean == true }
 
-  var wasStoppedByItsCheck: Bool { status.lastExit?.reason.hasPrefix("unhealthy") == true }
+  var wasStoppedByItsCheck: Bool { status.lastExit?.cause == .unhealthy }
 
-  var ranOutOfMemory: Bool {
-    !couldNotStart && !wasStoppedByItsCheck && status.lastExit?.reason.hasSuffix("out of memory") == true
-  }
+  var ranOutOfMemory: Bool { status.lastExit?.cause == .outOfMemory }
 
   /// In fixed words, because the reason can quote a health check.
   var exitNote: String {
     guard let exit = status.lastExit, exit.isOwnFault else { return "" }
     if wasStoppedByItsCheck { return " (its health check failed)" }
-    if exit.reason.hasPrefix("timed out") { return " (timed out)" }
+    if exit.cause == .timedOut { return " (timed out)" }
     if ranOutOfMemory { return " (out of memory)" }
     return exit.code < 0 ? "" : " (exit status \(exit.code))"
   }

@@ -10,7 +10,7 @@ extension ClusterTask {
     return status.attempt >= 5 || status.attempt >= 3 && meta.updatedAt - meta.createdAt >= .seconds(10)
   }
 
-  package var couldNotStart: Bool { status.lastExit?.reason.hasPrefix(ExitStatus.couldNotStart) == true }
+  package var couldNotStart: Bool { status.lastExit?.cause == .couldNotStart }
 
   /// The end of its log, as its worker reported it.
   package var lastLines: [String] {

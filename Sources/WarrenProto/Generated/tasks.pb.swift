@@ -191,6 +191,86 @@ package nonisolated enum Warren_V1_HealthState: SwiftProtobuf.Enum, Swift.CaseIt
 
 }
 
+package nonisolated enum Warren_V1_ExitCause: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+
+  /// from a release before 0.4.0, which has only the reason
+  case unspecified // = 0
+  case other // = 1
+
+  /// with any status, or by a signal
+  case exited // = 2
+  case outOfMemory // = 3
+  case couldNotStart // = 4
+
+  /// stopped because its health check failed
+  case unhealthy // = 5
+
+  /// a run exceeded its timeout
+  case timedOut // = 6
+
+  /// by stop, restart or kill
+  case stoppedOnRequest // = 7
+
+  /// its node lost the lease on its data
+  case lostLease // = 8
+
+  /// its machine went down
+  case lostWithMachine // = 9
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .other
+    case 2: self = .exited
+    case 3: self = .outOfMemory
+    case 4: self = .couldNotStart
+    case 5: self = .unhealthy
+    case 6: self = .timedOut
+    case 7: self = .stoppedOnRequest
+    case 8: self = .lostLease
+    case 9: self = .lostWithMachine
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .other: return 1
+    case .exited: return 2
+    case .outOfMemory: return 3
+    case .couldNotStart: return 4
+    case .unhealthy: return 5
+    case .timedOut: return 6
+    case .stoppedOnRequest: return 7
+    case .lostLease: return 8
+    case .lostWithMachine: return 9
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_ExitCause] = [
+    .unspecified,
+    .other,
+    .exited,
+    .outOfMemory,
+    .couldNotStart,
+    .unhealthy,
+    .timedOut,
+    .stoppedOnRequest,
+    .lostLease,
+    .lostWithMachine,
+  ]
+
+}
+
 package nonisolated enum Warren_V1_LogStream: SwiftProtobuf.Enum, Swift.CaseIterable {
   package typealias RawValue = Int
   case unspecified // = 0
@@ -723,6 +803,8 @@ package nonisolated struct Warren_V1_ExitStatus: Sendable {
 
   /// of its log, when it failed
   package var lastLines: [String] = []
+
+  package var cause: Warren_V1_ExitCause = .unspecified
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1491,6 +1573,10 @@ nonisolated extension Warren_V1_HealthState: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0HEALTH_STATE_UNSPECIFIED\0\u{1}HEALTH_STATE_STARTING\0\u{1}HEALTH_STATE_HEALTHY\0\u{1}HEALTH_STATE_UNHEALTHY\0")
 }
 
+nonisolated extension Warren_V1_ExitCause: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXIT_CAUSE_UNSPECIFIED\0\u{1}EXIT_CAUSE_OTHER\0\u{1}EXIT_CAUSE_EXITED\0\u{1}EXIT_CAUSE_OUT_OF_MEMORY\0\u{1}EXIT_CAUSE_COULD_NOT_START\0\u{1}EXIT_CAUSE_UNHEALTHY\0\u{1}EXIT_CAUSE_TIMED_OUT\0\u{1}EXIT_CAUSE_STOPPED_ON_REQUEST\0\u{1}EXIT_CAUSE_LOST_LEASE\0\u{1}EXIT_CAUSE_LOST_WITH_MACHINE\0")
+}
+
 nonisolated extension Warren_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LOG_STREAM_UNSPECIFIED\0\u{1}LOG_STREAM_STDOUT\0\u{1}LOG_STREAM_STDERR\0")
 }
@@ -2140,7 +2226,7 @@ nonisolated extension Warren_V1_TaskHealth: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExitStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}reason\0\u{1}at\0\u{3}last_lines\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}reason\0\u{1}at\0\u{3}last_lines\0\u{1}cause\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2152,6 +2238,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._at) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
+      case 5: try { try decoder.decodeSingularEnumField(value: &self.cause) }()
       default: break
       }
     }
@@ -2174,6 +2261,9 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
     if !self.lastLines.isEmpty {
       try visitor.visitRepeatedStringField(value: self.lastLines, fieldNumber: 4)
     }
+    if self.cause != .unspecified {
+      try visitor.visitSingularEnumField(value: self.cause, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2182,6 +2272,7 @@ nonisolated extension Warren_V1_ExitStatus: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.reason != rhs.reason {return false}
     if lhs._at != rhs._at {return false}
     if lhs.lastLines != rhs.lastLines {return false}
+    if lhs.cause != rhs.cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -75,6 +75,7 @@ package final class Journal: Sendable {
     var startedIn: BootID?
     var restarts: RestartDecider
     var next: TaskMachine.Next?
+    var stopCause: ExitStatus.Cause?
   }
 
   package func save(_ record: TaskRecord) async throws {
@@ -84,7 +85,8 @@ package final class Journal: Sendable {
     let body: Data = try task.wire.serializedData()
     let progress = try JSONEncoder().encode(
       Progress(
-        attempt: record.attempt, hasStarted: record.startedIn != nil, startedIn: record.startedIn, restarts: record.restarts, next: record.next))
+        attempt: record.attempt, hasStarted: record.startedIn != nil, startedIn: record.startedIn,
+        restarts: record.restarts, next: record.next, stopCause: record.stopCause))
     try await database.write { database in
       try database.execute(sql: "INSERT OR REPLACE INTO task (id, body, progress) VALUES (?, ?, ?)", arguments: [id, body, progress])
     }
@@ -106,6 +108,7 @@ package final class Journal: Sendable {
         record.startedIn = progress.startedIn ?? (progress.hasStarted ? .unknown : nil)
         record.restarts = progress.restarts
         record.next = progress.next
+        record.stopCause = progress.stopCause
         return record
       }
     }

@@ -236,7 +236,8 @@ extension LeaseReconciler {
       let goal = table.verdict(on: task, now: stopwatch.elapsed).fence
       if goal == .closed {
         // Repeated, because a container that is just starting ignores it.
-        mailboxes.send(.broken(attempt: container.value.attempt, reason: ExitStatus.lostItsLease), to: task.id)
+        let reason = "stopped because its node lost the lease on its data"
+        mailboxes.send(.broken(attempt: container.value.attempt, cause: .lostLease, reason: reason), to: task.id)
         if stopped.insert(id).inserted { logger.warning("lease.lost", metadata: ["task": "\(task.id)"]) }
       } else if goal != .absent, let name = container.namespaces.first, let failure = await fences.failure(of: name) {
         mailboxes.add("its fence cannot be renewed: \(failure)", to: task.id)

@@ -210,7 +210,7 @@ package final class TaskSupervisor: Sendable {
       known = known ?? owner
       if owner == nil || owner != known {
         let reason = "stopped with \(container.task.spec.networkOf), whose network it shares"
-        return send(.broken(attempt: container.attempt, reason: reason))
+        return send(.broken(attempt: container.attempt, cause: .other, reason: reason))
       }
     }
   }
@@ -249,7 +249,7 @@ package final class TaskSupervisor: Sendable {
     } catch {
       if Task.isCancelled { return }
       log(.warning, "task.lost", container, error)
-      send(.exited(ExitStatus(code: -1, reason: Self.words(error), at: around.now())))
+      send(.exited(ExitStatus(code: -1, cause: .other, reason: Self.words(error), at: around.now())))
     }
   }
 

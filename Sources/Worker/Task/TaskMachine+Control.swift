@@ -11,12 +11,14 @@ extension TaskMachine {
     switch phase {
     case .waiting where !record.status.follows(record.task.control): create(now: now)
     case .creating where isInterrupted: [.cancelCreate]
-    case .running(let since) where isInterrupted: stop(because: ExitStatus.stoppedOnRequest, since, now: now)
+    case .running(let since) where isInterrupted:
+      stop(.stoppedOnRequest, reason: ExitStatus.stoppedOnRequest, since: since, now: now)
     default: []
     }
   }
 
   mutating func endInterruptedAttempt() -> [Action] {
+    record.status.lastExit?.cause = .stoppedOnRequest
     record.status.lastExit?.reason = ExitStatus.stoppedOnRequest
     record.status.isPostStartDone = false
     return remove(then: .restart(after: .zero, message: ExitStatus.stoppedOnRequest))

@@ -15,13 +15,14 @@ extension TaskMachine {
     let lines = outcome?.lastLines ?? []
     self.checkup = checkup
     if let reason = checkup.isDead {
-      return stop(because: reason.isEmpty ? "unhealthy" : "unhealthy: \(reason)", start, now: now)
+      return stop(.unhealthy, reason: reason.isEmpty ? "unhealthy" : "unhealthy: \(reason)", since: start, now: now)
     }
     return note(checkup.health, lines, now: now) + [.probe(role, check, after: checkup.pause(role))]
   }
 
-  mutating func stop(because reason: String, _ start: Timestamp, now: Timestamp) -> [Action] {
+  mutating func stop(_ cause: ExitStatus.Cause, reason: String, since start: Timestamp, now: Timestamp) -> [Action] {
     phase = .stopping
+    record.stopCause = cause
     ranFor = now - start
     let stopping = report(.stopping, reason, now)
     // Saved with the reason, so that it is one also after a restart of the worker.
@@ -64,7 +65,8 @@ extension TaskMachine {
   /// The container was stopped because it was unwell, which is a failure whatever its exit code.
   mutating func wasUnwell(_ exit: ExitStatus?, now: Timestamp) -> [Action] {
     let reason = record.status.message
-    record.status.lastExit = ExitStatus(code: exit?.code ?? -1, reason: reason, at: exit?.at ?? now)
+    let cause = record.stopCause ?? ExitStatus.Cause(legacyReason: reason)
+    record.status.lastExit = ExitStatus(code: exit?.code ?? -1, cause: cause, reason: reason, at: exit?.at ?? now)
     return decide(.exited(code: -1), ranFor: max(ranFor, .zero), message: reason, now: now)
   }
 

@@ -10,12 +10,13 @@ extension TaskMachine {
 
   mutating func timedOut(since start: Timestamp, now: Timestamp) -> [Action] {
     guard let timeout = record.task.run?.timeout, timeout > .zero else { return [] }
-    return stop(because: "timed out after \(DurationText.format(timeout))", start, now: now)
+    return stop(.timedOut, reason: "timed out after \(DurationText.format(timeout))", since: start, now: now)
   }
 
   /// After a restart of the worker, which has cut off any client.
   mutating func resumeRun(now: Timestamp) -> [Action] {
     guard case .running(let since) = phase, let run = record.task.run else { return [] }
-    return run.isAttached ? stop(because: "its client was cut off", since, now: now) : timeoutTimer(ranFor: now - since)
+    if run.isAttached { return stop(.other, reason: "its client was cut off", since: since, now: now) }
+    return timeoutTimer(ranFor: now - since)
   }
 }

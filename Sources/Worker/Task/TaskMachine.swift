@@ -20,7 +20,7 @@ package struct TaskMachine: Sendable {
     /// By a check of that attempt; nil when the container could not be asked.
     case probed(Checkup.Role, attempt: Int, ProbeOutcome?)
     /// The container has to be stopped. That is a failure, whatever its exit code.
-    case broken(attempt: Int, reason: String)
+    case broken(attempt: Int, cause: ExitStatus.Cause, reason: String)
     case stopped(ExitStatus?)
     /// With what its log said last.
     case removed(lastLines: [String] = [])
@@ -156,7 +156,8 @@ package struct TaskMachine: Sendable {
       let running = report(.running, "", now)
       return [running, .watch] + probes + lead(record.task.isStandby) + unwantedIfSo(now: now)
     case (.probed(let role, record.attempt, let outcome), .running(let since)): return probed(role, outcome, since: since, now: now)
-    case (.broken(record.attempt, let reason), .running(let since)): return stop(because: reason, since, now: now)
+    case (.broken(record.attempt, let cause, let reason), .running(let since)):
+      return stop(cause, reason: reason, since: since, now: now)
     case (.postStartEnded(record.attempt, let failure), .running): return postStartEnded(failure: failure)
     case (.warning(let text), _): return warn(text)
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
@@ -278,7 +279,7 @@ package struct TaskMachine: Sendable {
 
   private mutating func couldNotStart(_ message: String, now: Timestamp) -> [Action] {
     guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
-    record.status.lastExit = ExitStatus(code: -1, reason: ExitStatus.couldNotStart + message, at: now)
+    record.status.lastExit = ExitStatus(code: -1, cause: .couldNotStart, reason: "could not start: \(message)", at: now)
     return decide(.couldNotStart, ranFor: .zero, message: message, now: now)
   }
 
@@ -291,8 +292,9 @@ package struct TaskMachine: Sendable {
   /// How it ended nobody knows. When the machine has been down since, that is why.
   private mutating func lost(now: Timestamp) -> [Action] {
     let isMachines = record.startedIn != boot
-    let reason = isMachines ? ExitStatus.lostWithItsMachine : "lost when its runtime went down"
-    record.status.lastExit = ExitStatus(code: -1, reason: reason, at: now)
+    let reason = isMachines ? "lost when its machine went down" : "lost when its runtime went down"
+    record.status.lastExit = ExitStatus(
+      code: -1, cause: isMachines ? .lostWithMachine : .other, reason: reason, at: now)
     guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
     return decide(isMachines ? .lostWithItsMachine : .exited(code: -1), ranFor: .zero, message: reason, now: now)
   }
@@ -300,7 +302,7 @@ package struct TaskMachine: Sendable {
   mutating func decide(_ outcome: RestartDecider.Outcome, ranFor: Duration, message: String, now: Timestamp) -> [Action] {
     if isInterrupted { return endInterruptedAttempt() }
     // The container is not to blame, so the restart policy has no say. A run never starts twice.
-    if message == ExitStatus.lostItsLease, record.task.run == nil {
+    if record.status.lastExit?.cause == .lostLease, record.task.run == nil {
       return remove(then: .restart(after: .zero, message: message))
     }
     let decision = record.restarts.attemptEnded(outcome, ranFor: ranFor, policy: record.task.spec.restart, now: now)

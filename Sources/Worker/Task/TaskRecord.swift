@@ -10,6 +10,8 @@ package struct TaskRecord: Sendable, Hashable {
   package var restarts = RestartDecider()
   /// While the container of this attempt is being removed: what follows. How the attempt ended has been counted then.
   package var next: TaskMachine.Next?
+  /// Why the worker last stopped a container of a task that is still wanted. Nil in journals before 0.4.0.
+  package var stopCause: ExitStatus.Cause?
   package var status: TaskStatus
 
   /// Of its present attempt.

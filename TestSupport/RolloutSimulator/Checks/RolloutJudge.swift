@@ -45,7 +45,7 @@ struct RolloutJudge {
     case .failed, .rejected: failed.insert(new.id)
     default:
       guard let exit = new.status.lastExit, new.status.attempt > old?.status.attempt ?? 0 else { return }
-      if exit.reason == ExitStatus.lostWithItsMachine { failed.remove(new.id) } else { failed.insert(new.id) }
+      if exit.cause == .lostWithMachine { failed.remove(new.id) } else { failed.insert(new.id) }
     }
   }
 

@@ -124,8 +124,8 @@ extension RolloutSimulation {
     let exit =
       switch outcome {
       case .exited(let code): ExitStatus(code: code, reason: "exited with \(code)", at: time)
-      case .couldNotStart: ExitStatus(code: -1, reason: "could not start", at: time)
-      case .lostWithItsMachine: ExitStatus(code: -1, reason: ExitStatus.lostWithItsMachine, at: time)
+      case .couldNotStart: ExitStatus(code: -1, cause: .other, reason: "could not start", at: time)
+      case .lostWithItsMachine: ExitStatus(code: -1, cause: .lostWithMachine, reason: "lost", at: time)
       }
     switch decision {
     case .restart(let delay):

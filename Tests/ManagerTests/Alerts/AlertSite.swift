@@ -74,10 +74,13 @@ struct AlertSite {
   }
 
   /// It leaves the container running.
-  mutating func crash(times: Int, after seconds: Int = 2, code: Int32 = 1, reason: String = "PRIVATE") throws {
+  mutating func crash(
+    times: Int, after seconds: Int = 2, code: Int32 = 1, cause: ClusterModel.ExitStatus.Cause = .exited
+  ) throws {
+    let reason = "PRIVATE"
     for _ in 0..<times {
       try pass(seconds)
-      let exit = ClusterModel.ExitStatus(code: code, reason: reason, at: cluster.now)
+      let exit = ClusterModel.ExitStatus(code: code, cause: cause, reason: reason, at: cluster.now)
       try report {
         $0.attempt += 1
         $0.state = .waiting

@@ -29,20 +29,20 @@ import Testing
   @Test mutating func rareCrashesAndFinishedWorkAreNoLoop() throws {
     try site.crash(times: 6, after: 602)
     #expect(site.kinds.isEmpty)
-    try site.crash(times: 6, after: 30, code: 0, reason: "exited")
+    try site.crash(times: 6, after: 30, code: 0, cause: .exited)
     #expect(site.kinds.isEmpty && site.messages.isEmpty)
-    try site.crash(times: 3, after: 30, code: 0, reason: "unhealthy")
+    try site.crash(times: 3, after: 30, code: 0, cause: .unhealthy)
     #expect(site.kinds == ["unhealthy"])
   }
 
   @Test mutating func aSingleKillForMemoryIsReported() throws {
-    try site.crash(times: 1, code: 137, reason: "out of memory")
+    try site.crash(times: 1, code: 137, cause: .outOfMemory)
     try site.pass(700)
     #expect(site.messages == ["+out-of-memory", "-out-of-memory"])
   }
 
   @Test mutating func aContainerThatCannotStartOrGaveUp() throws {
-    try site.crash(times: 3, code: -1, reason: "could not start: no such image")
+    try site.crash(times: 3, code: -1, cause: .couldNotStart)
     #expect(site.kinds == ["cannot-start"])
     try site.report { $0.state = .failed }
     #expect(site.kinds == ["task-failed"])
@@ -105,11 +105,11 @@ import Testing
 
   @Test mutating func aRestartDoesNotEndACrashLoop() throws {
     try site.crash(times: 3, after: 30)
-    try site.crash(times: 1, reason: "stopped on request")
+    try site.crash(times: 1, cause: .stoppedOnRequest)
     try site.pass(50)
     #expect(site.kinds == ["crash-loop"])
     try site.pass(20)
-    try site.crash(times: 1, reason: "stopped on request")
+    try site.crash(times: 1, cause: .stoppedOnRequest)
     #expect(site.kinds.isEmpty)
   }
 

@@ -98,7 +98,7 @@ import Testing
     let new = try #require(web.wanted.first { $0.revision == 2 })
     var status = new.status
     (status.attempt, status.state, status.message) = (1, .waiting, "unhealthy: stuck")
-    status.lastExit = ExitStatus(code: 0, reason: "unhealthy: stuck", at: web.cluster.now)
+    status.lastExit = ExitStatus(code: 0, cause: .unhealthy, reason: "unhealthy: stuck", at: web.cluster.now)
     try web.cluster.report(new, status, from: try #require(new.nodeID))
     try web.cluster.work()
     #expect(web.rollout?.state == .paused && web.rollout?.message == "web.1 failed: unhealthy: stuck")

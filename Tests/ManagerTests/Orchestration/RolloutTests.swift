@@ -310,7 +310,7 @@ import Testing
     let new = try #require(web.wanted.first { $0.revision == 2 })
     var status = new.status
     (status.attempt, status.state) = (1, .waiting)
-    status.lastExit = ExitStatus(code: -1, reason: ExitStatus.lostWithItsMachine, at: web.cluster.now)
+    status.lastExit = ExitStatus(code: -1, cause: .lostWithMachine, reason: "lost", at: web.cluster.now)
     try web.cluster.report(new, status, from: try #require(new.nodeID))
     try web.finish()
     #expect(web.rollout?.state == .completed && web.rollout?.failures == 0)

@@ -94,13 +94,17 @@ import Testing
   }
 
   @Test func tasksThatAreRestartedWhereTheyAreCountAsFailures() {
-    let exits: [(String, Int32, NodeID)] = [("out of memory", 137, "n2"), ("", 0, "n1"), (ExitStatus.lostWithItsMachine, -1, "n1")]
-    for (reason, code, chosen) in exits {
+    let exits: [(ClusterModel.ExitStatus.Cause, Int32, NodeID)] = [
+      (.outOfMemory, 137, "n2"), (.exited, 0, "n1"), (.lostWithMachine, -1, "n1"),
+    ]
+    for (cause, code, chosen) in exits {
       var cluster = PlanFixture(nodes: 2)
       for slot in 1...5 { cluster.add(slot: slot, .running, on: "n1") }
       for slot in 6...11 { cluster.add(slot: slot, .running, on: "n2") }
-      for position in 0..<5 { cluster.tasks[position].status.lastExit = ExitStatus(code: code, reason: reason, at: cluster.now) }
-      #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == [chosen], "\(reason)")
+      for position in 0..<5 {
+        cluster.tasks[position].status.lastExit = ExitStatus(code: code, cause: cause, reason: "", at: cluster.now)
+      }
+      #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == [chosen], "\(cause)")
       cluster.now = cluster.now + .seconds(300)
       #expect(Self.schedule(Self.pending(1, in: cluster), in: cluster).map(\.nodeID) == ["n1"])
     }

@@ -57,14 +57,16 @@ import Testing
     }
   }
 
-  private mutating func crash(_ name: String, times: Int = 1, reason: String = "exited with 1") throws {
+  private mutating func crash(
+    _ name: String, times: Int = 1, cause: ClusterModel.ExitStatus.Cause = .exited, reason: String = "exited with 1"
+  ) throws {
     for _ in 0..<times {
       try cluster.advance(.seconds(2))
       try report(name) {
         $0.state = .waiting
         $0.attempt += 1
         $0.message = reason
-        $0.lastExit = ExitStatus(code: 1, reason: reason, at: .epoch)
+        $0.lastExit = ExitStatus(code: 1, cause: cause, reason: reason, at: .epoch)
         $0.lastExit?.lastLines = ["no password"]
       }
     }
@@ -185,7 +187,7 @@ import Testing
 
   @Test mutating func failuresBeforeTheDeployDoNotCount() throws {
     try add("db")
-    try crash("db", times: 2, reason: ExitStatus.couldNotStart + "no such image")
+    try crash("db", times: 2, cause: .couldNotStart, reason: "could not start: no such image")
     #expect(outcome == "fails")
     since = cluster.now
     #expect(outcome == "waits")

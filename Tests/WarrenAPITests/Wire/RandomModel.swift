@@ -282,6 +282,7 @@ extension RandomModel {
     value.pid = count()
     value.address = text()
     value.lastExit = bool() ? nil : ExitStatus(code: pick([0, -1, .max]), reason: text(), at: time())
+    value.lastExit?.cause = pick(ExitStatus.Cause.allCases)
     value.lastExit?.lastLines = texts()
     value.isStandby = bool()
     value.nextAttemptAt = bool() ? nil : time()

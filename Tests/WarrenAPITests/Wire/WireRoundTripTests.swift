@@ -157,6 +157,7 @@ struct WireRoundTripTests {
       #expect(model.map { "\($0)" } == Wire.allCases.dropFirst().map { "\($0)" })
       #expect(model.map { Int($0.rawValue) } == Wire.allCases.dropFirst().map(\.rawValue))
     }
+    same(ClusterModel.ExitStatus.Cause.allCases, Warren_V1_ExitCause.self)
     same(TaskState.allCases, Warren_V1_TaskState.self)
     same([ClusterTask.DesiredState.running, .shutdown, .remove], Warren_V1_DesiredState.self)
     same(ClusterNode.Role.allCases, Warren_V1_Role.self)

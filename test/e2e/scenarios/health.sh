@@ -70,6 +70,7 @@ inside alive 'echo >/www/dead'
 restarted() { is alive .status.attempt 1 && has_replicas alive 1/1; }
 check "what is unwell is restarted" eventually 20 restarted
 check "and says why" has alive .status.lastExit.reason "^unhealthy: exited with 1\|^unhealthy: .*exited with 1"
+check "also as a cause" has alive .status.lastExit.cause UNHEALTHY
 check "a check that hangs has failed" warren service create stuck --image web:demo --liveness 'exec:sleep 60' --liveness-timeout 300ms \
   --liveness-interval 300ms --liveness-retries 1 --restart-max 1 --restart-delay 100ms --stop-timeout 1s --detach
 check "and is given up in the end" eventually 30 is stuck .status.state TASK_STATE_FAILED

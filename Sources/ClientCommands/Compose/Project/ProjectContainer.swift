@@ -34,7 +34,7 @@ struct ProjectContainer: Sendable {
   }
 
   /// False also when its last attempt could not start.
-  var hasExitedOnce: Bool { task.status.lastExit?.reason.hasPrefix(ExitStatus.couldNotStart) == false }
+  var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
   var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
   var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }
   private var health: String { task.status.health.flatMap { state == .running ? "\($0.state)" : nil } ?? "" }
