@@ -37,6 +37,9 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     self.reason = reason
   }
 
+  /// What to tell a person about any error.
+  package static func message(of error: any Error) -> String { (error as? WarrenError)?.message ?? "\(error)" }
+
   package var description: String {
     guard let cause else { return message }
     return "\(message) (\(cause))"

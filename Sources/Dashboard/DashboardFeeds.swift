@@ -139,7 +139,7 @@ struct DashboardFeeds: Sendable {
 
   private func fail(_ part: String, _ error: any Error) async {
 
-    let failure = FailureEvent(part: part, message: (error as? WarrenError)?.message ?? "\(error)")
+    let failure = FailureEvent(part: part, message: WarrenError.message(of: error))
     if let json = try? failure.json() { await send("failure", json) }
   }
 }

@@ -54,7 +54,9 @@ package struct DashboardRoutes: Sendable {
   private func perform(_ action: DashboardAction?, on target: String?) async -> Response {
     if isReadOnly { return Self.text(.forbidden, "The dashboard is read-only; start it without --read-only.") }
     guard let action, let target else { return Self.text(.badRequest, "Unknown action, or its name or number is missing.") }
-    do { try await backend.perform(action, on: target) } catch { return Self.text(.conflict, (error as? WarrenError)?.message ?? "\(error)") }
+    do { try await backend.perform(action, on: target) } catch {
+      return Self.text(.conflict, WarrenError.message(of: error))
+    }
     return Response(status: .noContent)
   }
 

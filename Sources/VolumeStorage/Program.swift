@@ -41,6 +41,10 @@ enum Program {
     return bytes.withLock { String(decoding: $0, as: UTF8.self) }
   }
 
+  static func removeTree(_ path: String) async throws {
+    try await run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
+  }
+
   /// In large pieces, because each becomes a message.
   private static func forward(_ stream: ChildCommand.Output, to output: ArchiveWriter) async throws {
     var piece: [UInt8] = []

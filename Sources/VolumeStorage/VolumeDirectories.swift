@@ -33,7 +33,7 @@ package struct VolumeDirectories: Sendable {
   package var trash: VolumeTrash { VolumeTrash(directories: self) }
 
   package func removeLeftovers() async throws {
-    for name in leftovers { try await remove("\(root)/\(name)") }
+    for name in leftovers { try await Program.removeTree("\(root)/\(name)") }
   }
 
   /// - Throws: `invalidArgument` for an id that is no plain file name.
@@ -118,7 +118,7 @@ package struct VolumeDirectories: Sendable {
       try await Self.sync([root, "\(root)/.."])
     } catch {
       // Also when it was cancelled.
-      await Task { try? await remove(partial) }.value
+      await Task { try? await Program.removeTree(partial) }.value
       if error is WarrenError || error is CancellationError { throw error }
       let isFull = (error as? CocoaError)?.code == .fileWriteOutOfSpace || (error as? POSIXError)?.code == .ENOSPC
       let reason =
@@ -172,17 +172,13 @@ package struct VolumeDirectories: Sendable {
       if errno == ENOENT { return false }
       throw WarrenError(.failedPrecondition, "cannot delete \(path); \(String(cString: strerror(errno))); check that disk")
     }
-    try await Task { try await remove(aside) }.value
+    try await Task { try await Program.removeTree(aside) }.value
     return true
   }
 
   private func existing(_ id: String) throws(WarrenError) -> String {
     if exists(id) { return try data(id) }
     throw WarrenError(.dataLoss, "the volume's data is not in \(try path(id)) on its node; look for an unknown volume in 'warren volume list'")
-  }
-
-  private func remove(_ path: String) async throws {
-    try await Program.run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
   }
 
   static func names(in directory: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] }

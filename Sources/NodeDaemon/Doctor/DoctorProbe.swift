@@ -79,10 +79,8 @@ struct DoctorProbe: Sendable {
       let output = try await Tool.run(program, arguments, input: input)
       guard !output.succeeded else { return .works() }
       return .fails(output.errors.split(separator: "\n").first.map(String.init) ?? "'\(program)' failed without a word")
-    } catch let error as WarrenError {
-      return .fails(error.message)
     } catch {
-      return .fails("\(error)")
+      return .fails(WarrenError.message(of: error))
     }
   }
 
@@ -103,10 +101,8 @@ struct DoctorProbe: Sendable {
         defer { group.cancelAll() }
         return .works(try await client.version(timeout: .seconds(3)))
       }
-    } catch let error as WarrenError {
-      return .fails(error.message)
     } catch {
-      return .fails("\(error)")
+      return .fails(WarrenError.message(of: error))
     }
   }
 
@@ -114,10 +110,8 @@ struct DoctorProbe: Sendable {
     do {
       try HostRoutes.check(network)
       return nil
-    } catch let error as WarrenError {
-      return error.message
     } catch {
-      return "\(error)"
+      return WarrenError.message(of: error)
     }
   }
 }

@@ -73,7 +73,7 @@ package enum Detachment {
       }
       return outcome.joined(separator: "; ")
     } catch {
-      let reason = (error as? WarrenError)?.message ?? "\(error)"
+      let reason = WarrenError.message(of: error)
       return "the new node could not be removed (\(reason)); run: warren reset --data-dir \(directory.path)"
     }
   }

@@ -18,7 +18,7 @@ package struct RestoredData: Sendable {
       let parent = FilePath(data).removingLastComponent().string
       let top = try await Self.fetch(fetch, in: parent, allowsFile: Self.isPlainName(fetch.fileName), download)
       _ = try checked(rename(top, Self.type(of: top) == S_IFDIR ? data : "\(data)/\(fetch.fileName)"))
-      try await Self.remove("\(parent)/fetched")
+      try await Program.removeTree("\(parent)/fetched")
       try await onOwnThread { try StoredRecord(fetch.volume).write(to: "\(parent)/record.json") }
       try await VolumeDirectories.syncFileSystem(of: data)
     }
@@ -49,7 +49,7 @@ package struct RestoredData: Sendable {
       return ""
     case .undo:
       try await blocking(staged.path, staged.undo)
-      try await Self.remove(staged.work)
+      try await Program.removeTree(staged.work)
     case .finish:
       text = try await trashReplaced(by: staged, now: now)
     }
@@ -112,7 +112,7 @@ package struct RestoredData: Sendable {
         + "delete \(staged.work) when you no longer need them"
     }
     if directories.exists(staged.id) { try await directories.trash.add(volume) }
-    try await Self.remove(staged.work)
+    try await Program.removeTree(staged.work)
     guard directories.trash.contains(staged.id) else { return "" }
     return "\(subject) are in the trash for up to 7 days; to get them as a volume: warren volume undelete \(staged.id)"
   }
@@ -195,9 +195,5 @@ package struct RestoredData: Sendable {
 
   private static func isPlainName(_ name: String) -> Bool {
     !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
-  }
-
-  private static func remove(_ path: String) async throws {
-    try await Program.run("rm", ["--recursive", "--force", "--one-file-system", path], to: "delete \(path)")
   }
 }

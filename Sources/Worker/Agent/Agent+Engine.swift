@@ -48,7 +48,7 @@ extension Agent {
     do { look = .success(try await runtime.version(within: limit)) } catch { look = .failure(error) }
     if Task.isCancelled { return }
     let before = engine
-    engine = before.after(look) { ($0 as? WarrenError)?.message ?? "\($0)" }
+    engine = before.after(look) { WarrenError.message(of: $0) }
     if let problem = engine.problem {
       if before.problem == nil { logger.warning("runtime.not-answering", metadata: ["reason": "\(problem)"]) }
       // What is being made waits for the engine, and for nothing else.

@@ -111,7 +111,7 @@ package actor AddressReconciler: NodeReconciler {
         try await converge()
         failure = nil
       } catch {
-        failure = (error as? WarrenError)?.message ?? "\(error)"
+        failure = WarrenError.message(of: error)
       }
       report()
     }

@@ -97,7 +97,7 @@ package actor FenceKeeper {
       return true
     } catch {
       fence.failures += 1
-      fence.lastError = (error as? WarrenError)?.message ?? "\(error)"
+      fence.lastError = WarrenError.message(of: error)
       if fence.failures == 3 {
         logger.error("fence.not-written", metadata: ["container": "\(namespace)", "error": "\(error)"])
       }

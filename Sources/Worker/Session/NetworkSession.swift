@@ -92,7 +92,7 @@ package actor NetworkSession: ManagerSession {
         directory.failed(address)
         if let wasTooSlow = link.wasTooSlow { timeouts.append(wasTooSlow) }
         if (error as? WarrenError)?.code == .unauthenticated { refused() }
-        failures.append("\(address): \((error as? WarrenError)?.message ?? "\(error)")")
+        failures.append("\(address): \(WarrenError.message(of: error))")
       }
     }
     wereAllTooSlow = !timeouts.isEmpty && !timeouts.contains(false)

@@ -187,7 +187,7 @@ package final class TaskSupervisor: Sendable {
         try await around.lifecycle.fetch(request)
         send(.fetched(ImageFetch(request)))
       } catch  where !around.runtime.isAbsence(error) && !Task.isCancelled {
-        send(.fetched(ImageFetch(request, failure: Self.words(error))))
+        send(.fetched(ImageFetch(request, failure: WarrenError.message(of: error))))
       }
     }
   }
@@ -235,8 +235,9 @@ package final class TaskSupervisor: Sendable {
 
   /// A container is not to blame when the engine went away while it was made.
   private func failure(_ error: any Error) -> TaskMachine.Event {
-    if around.runtime.isUnsuitable(error) { return .rejected(message: Self.words(error)) }
-    return around.runtime.isAbsence(error) ? .interrupted(message: Self.words(error)) : .failed(message: Self.words(error))
+    let message = WarrenError.message(of: error)
+    if around.runtime.isUnsuitable(error) { return .rejected(message: message) }
+    return around.runtime.isAbsence(error) ? .interrupted(message: message) : .failed(message: message)
   }
 
   private func watch(_ container: TaskContainer) async {
@@ -249,7 +250,7 @@ package final class TaskSupervisor: Sendable {
     } catch {
       if Task.isCancelled { return }
       log(.warning, "task.lost", container, error)
-      send(.exited(ExitStatus(code: -1, cause: .other, reason: Self.words(error), at: around.now())))
+      send(.exited(ExitStatus(code: -1, cause: .other, reason: WarrenError.message(of: error), at: around.now())))
     }
   }
 
@@ -328,8 +329,6 @@ package final class TaskSupervisor: Sendable {
     }
     return false
   }
-
-  private static func words(_ error: any Error) -> String { (error as? WarrenError)?.message ?? "\(error)" }
 
   private func metadata(_ container: TaskContainer, _ more: Logger.Metadata) -> Logger.Metadata {
     more.merging(["task": "\(id)", "name": "\(container.task.displayName)", "attempt": "\(container.attempt)"]) { own, _ in own }
