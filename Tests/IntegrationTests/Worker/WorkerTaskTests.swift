@@ -105,6 +105,7 @@ import Worker
           })
         #expect(try await node.told(.failed, of: "exits").lastExit?.code == 3)
         let greedy = try await node.told(.failed, of: "greedy").lastExit
+        #expect(greedy?.cause == .outOfMemory)
         #expect(
           greedy?.reason.contains("out of memory") == true || greedy?.reason.contains("running out of memory") == true,
           "\(String(describing: greedy))")
