@@ -30,6 +30,13 @@ package struct Finding: Hashable, Sendable {
     case dataFound
     /// Warren gives one of its own ports to the service.
     case portYielded = 30
+    /// Warren keeps the port on some node, so it is not published on all.
+    case portTaken = 40
+    case notBuilt
+    /// The service may be that of another project.
+    case overwritten
+    /// Between Compose's and Swarm's.
+    case lifeCycleChanged
     /// What a standby covers, or why it would not help.
     case standby = 100
     /// The ingress cannot serve one of its host names.
@@ -63,7 +70,7 @@ package struct Finding: Hashable, Sendable {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
     case .portYielded: .info
     case .standby: .warning
-    case .notPublished: .warning
+    case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning
     }
@@ -72,6 +79,11 @@ package struct Finding: Hashable, Sendable {
   /// Whether it says what a change means for the data of a mount.
   package var isAboutData: Bool {
     [.dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound, .standby].contains(kind)
+  }
+
+  /// Whether it warns that a service would not run, or not as its file suggests.
+  package var isServiceWarning: Bool {
+    [.missingExternal, .unplaceable, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged].contains(kind)
   }
 
   /// Whether the plan's own transaction makes it true.

@@ -135,7 +135,7 @@ extension StoreView {
     }
     switch message {
     case let request as Warren_V1_CreateServiceRequest: return asks([request.spec])
-    case let request as Warren_V1_ApplyServicesRequest: return asks(request.changes.map(\.spec))
+    case let request as Warren_V1_ApplyServicesRequest: return request.hasIntent || asks(request.changes.map(\.spec))
     case let request as Warren_V1_UpdateServiceRequest where request.hasSpec: return asks([request.spec])
     case let request as Warren_V1_UpdateServiceRequest:
       return (try? findService(request.id)).map { pathsToSurvey(for: [$0.spec]) != nil } ?? true

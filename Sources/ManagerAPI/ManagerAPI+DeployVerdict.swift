@@ -11,25 +11,24 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_CheckDeployResponse {
     let view = try await currentView()
     let now = store.now()
+    var watch = DeployVerdict.Watch()
+    for (id, rollout) in request.watch.rollouts {
+      watch.rollouts[try view.findService(id).id] = try Rollout(wire: rollout)
+    }
+    watch.jobs = request.watch.jobs
+    watch.wayBack = request.watch.wayBack.isEmpty ? nil : request.watch.wayBack
+    watch.isLenient = request.watch.lenient
     let verdict = DeployVerdict(
       of: try Set(request.serviceIds).map(view.findService).sorted { $0.spec.name < $1.spec.name }.map(\.id), in: view,
       since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes,
-      untilStarted: request.untilStarted)
+      untilStarted: request.untilStarted, watch: request.hasWatch ? watch : nil)
     return .with {
       $0.checkedAt = now.wire
       $0.failures = verdict.failures.map(\.wire)
       $0.waiting = verdict.waiting.map(\.wire)
       $0.notes = verdict.notes
-    }
-  }
-}
-
-extension DeployVerdict.Problem {
-  fileprivate var wire: Warren_V1_DeployProblem {
-    .with {
-      $0.name = name
-      $0.message = message
-      $0.lastLines = lastLines
+      $0.progress = verdict.progress.map(\.wire)
+      $0.keepWaiting = verdict.keepsWaiting
     }
   }
 }

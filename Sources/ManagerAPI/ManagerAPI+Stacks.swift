@@ -12,12 +12,13 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ApplyServicesResponse {
     let deploy = try Deploy(request, newID: newServiceID)
     if request.dryRun { return try await preview(deploy) }
-    let outcome = try await commit("ApplyServices", requestID: request.requestID) { _ in deploy }
+    let outcome = try await commit("ApplyServices", requestID: request.requestID) { try deploy.decided(in: $0) }
     let view = store.view
     return .with {
       $0.services = outcome.services.map { Self.answer(view.service($0.id) ?? $0, in: view, isListed: true) }
       $0.findings = outcome.findings.map(\.wire)
       $0.operationID = outcome.operation?.rawValue ?? ""
+      if request.hasIntent { $0.effects = outcome.effects }
       $0.previousDeploy = deploy.stack.flatMap(view.stack).flatMap(view.currentDeploy)?.previous ?? 0
     }
   }
@@ -54,10 +55,12 @@ extension ManagerAPI {
     }
   }
 
-  private func preview(_ deploy: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
-    let yields = try await checkYields(to: deploy.specs)
-    let survey = await survey(deploy.pathsToSurvey(in: try await currentView()))
+  private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {
+    let expected = try requested.decided(in: try await currentView())
+    let yields = try await checkYields(to: expected.specs)
+    let survey = await survey(expected.pathsToSurvey(in: store.view))
     var transaction = StoreTransaction(base: store.view)
+    let deploy = try requested.decided(in: transaction.view)
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
     let outcome = try deploy.apply(to: &transaction, context)
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
@@ -66,8 +69,9 @@ extension ManagerAPI {
     return .with {
       $0.services = outcome.services.compactMap(view.service).map { Self.answer($0, in: view, isListed: true) }
       $0.findings = findings.map(\.wire)
+      $0.effects = Self.effects(of: outcome, in: transaction)
       $0.changes = findings.filter(\.isChange).map(\.text)
-      $0.warnings = findings.filter(\.isWarningOfPreview).map(\.text)
+      $0.warnings = findings.filter { $0.isServiceWarning || $0.isAboutData && $0.severity == .warning }.map(\.text)
       $0.volumes = placement.volumes.map(Self.answer)
       $0.resolvedPaths = outcome.paths.map { path in
         let record = placement.volumes.first { $0.id == path.record } ?? view.volume(path.record)
@@ -85,6 +89,13 @@ extension ManagerAPI {
     var services: [ClusterService]
     var findings: [Finding] = []
     var operation: OperationID?
+    var effects: [Warren_V1_ServiceEffect] = []
+  }
+
+  private static func effects(
+    of outcome: Deploy.Outcome, in transaction: StoreTransaction
+  ) -> [Warren_V1_ServiceEffect] {
+    outcome.services.compactMap(transaction.view.service).map { .init(old: transaction.base.service($0.id), new: $0) }
   }
 
   /// Its request record holds the ids of the services, and after a semicolon that of the operation.
@@ -108,7 +119,9 @@ extension ManagerAPI {
       // A deploy that changes nothing writes nothing.
       if transaction.view != transaction.base { try transaction.remember(method, requestID: requestID, object: ids) }
       let services = outcome.services.compactMap(transaction.view.service)
-      return Committed(services: services, findings: outcome.findings + yields, operation: outcome.operation)
+      return Committed(
+        services: services, findings: outcome.findings + yields, operation: outcome.operation,
+        effects: Self.effects(of: outcome, in: transaction))
     }
   }
 
@@ -120,11 +133,5 @@ extension ManagerAPI {
     deploy.secrets = []
     deploy.volumes = []
     return deploy.wire
-  }
-}
-
-extension Finding {
-  fileprivate var isWarningOfPreview: Bool {
-    [.missingExternal, .unplaceable].contains(kind) || isAboutData && severity == .warning
   }
 }

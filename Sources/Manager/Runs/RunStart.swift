@@ -42,7 +42,8 @@ package struct RunStart: Sendable {
   ) throws -> [Finding] {
     try transaction.raiseFeatureLevel(to: .commands)
     let template =
-      try declared?.prepareRun(in: &transaction, context) ?? Deploy.RunTemplate(service: try find(request.service))
+      try declared?.decided(in: transaction.view).prepareRun(in: &transaction, context)
+      ?? Deploy.RunTemplate(service: try find(request.service))
     let service = template.service
     let view = transaction.view
     let stored = view.service(service.id) ?? service

@@ -7,17 +7,24 @@ extension Deploy {
 
   /// Checks all that can be checked without the store.
   package init(_ request: Warren_V1_ApplyServicesRequest, newID: () -> ServiceID) throws(WarrenError) {
-    if request.changes.isEmpty {
+    self.init()
+    if request.hasIntent {
+      guard request.changes.isEmpty else {
+        throw .invalid("both changes and an intent are given", "they may disagree", "give one of the two")
+      }
+      intent = DeployIntent(wire: request.intent, isStack: !request.stack.isEmpty, isDryRun: request.dryRun)
+    }
+    let changes = intent?.servicesInScope ?? request.changes
+    if changes.isEmpty {
       throw WarrenError(.invalidArgument, "no service is given; there is nothing to apply; give one at least")
     }
-    if request.changes.count > Self.mostServices {
+    if changes.count > Self.mostServices {
       throw WarrenError(
         .invalidArgument,
-        "\(request.changes.count) services are too many; at most \(Self.mostServices) are applied at once; apply fewer")
+        "\(changes.count) services are too many; at most \(Self.mostServices) are applied at once; apply fewer")
     }
-    self.init()
     var names: Set<String> = []
-    for change in request.changes {
+    for change in changes {
       let spec = try ServiceSpec(wire: change.spec)
       do { try spec.validate() } catch {
         throw WarrenError(error.code, "service \(spec.name.quoted): \(error.message)")

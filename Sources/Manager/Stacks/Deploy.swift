@@ -33,7 +33,7 @@ package struct Deploy: Sendable {
   struct Service {
     var spec: ServiceSpec
     /// What the change was decided on; 0 means that there was no service of this name.
-    let version: UInt64
+    var version: UInt64
     /// Should it have to be created.
     let newID: ServiceID
     var position = ""
@@ -60,14 +60,22 @@ package struct Deploy: Sendable {
   /// A rollback to an older deploy that has served is urgent, and its migrations have run. Any other deploy waits for
   /// its jobs and follows its update strategy.
   var rolloutKind = Rollout.Kind.update
-  /// What a rollback leaves as it is.
+  /// Findings from before it is applied, such as what a rollback leaves as it is.
   var remarks: [Finding] = []
   /// The node on the client's machine.
   var localNode: NodeID?
   /// A client of 0.2.0 has resolved its relative paths itself.
   var isFromOldClient = false
+  var intent: DeployIntent?
 
   package var specs: [ServiceSpec] { services.map(\.spec) }
+
+  /// The deploy that a request's intent amounts to. Apply it in the transaction that `view` is from.
+  package func decided(in view: StoreView) throws -> Deploy {
+    var deploy = self
+    try intent?.decide(&deploy, in: view)
+    return deploy
+  }
 
   /// The paths that the nodes have to be asked about first; nil when they need not be asked.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
@@ -102,6 +110,7 @@ package struct Deploy: Sendable {
     var seen: Set<Finding> = []
     outcome.findings += relative.findings.filter { seen.insert($0).inserted }
     outcome.paths = relative.resolved
+    try intent?.finish(&outcome, in: &transaction, now: context.now)
     return outcome
   }
 

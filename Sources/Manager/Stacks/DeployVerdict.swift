@@ -10,6 +10,18 @@ package struct DeployVerdict {
     package var name: String
     package var message: String
     package var lastLines: [String] = []
+    /// The message has its subject and the way back.
+    package var isComplete = false
+  }
+
+  /// See `DeployWatch` in the API. Clients before 0.4.0 send none, and judge these things themselves.
+  package struct Watch {
+    package var rollouts: [ServiceID: Rollout] = [:]
+    package var jobs: [String] = []
+    package var wayBack: String?
+    package var isLenient = false
+
+    package init() {}
   }
 
   /// How long a task may have no node. A node may be restarting its daemon, or joining the cluster network.
@@ -22,7 +34,13 @@ package struct DeployVerdict {
   /// At most one for each service. The deploy has succeeded when this and `failures` are empty.
   package private(set) var waiting: [Problem] = []
   package private(set) var notes: [String] = []
+  package private(set) var progress: [DeployProgress] = []
+  /// The failures do not end the wait yet, because the other services can still succeed.
+  package private(set) var keepsWaiting = false
 
+  private let watch: Watch?
+  private let isLenient: Bool
+  private let untilStarted: Bool
   private let services: [ClusterService]
   private let jobs: Set<String>
   private let view: StoreView
@@ -38,19 +56,68 @@ package struct DeployVerdict {
   ///   - untilStarted: health and exit status matter only while another service waits for them.
   package init(
     of ids: [ServiceID], in view: StoreView, since: Timestamp, now: Timestamp, waitsForNodes: Bool,
-    untilStarted: Bool = false
+    untilStarted: Bool = false, watch: Watch? = nil
   ) {
     services = ids.compactMap(view.service)
-    jobs = Set(services.flatMap(\.spec.startsAfterCompletion))
+    jobs = Set(services.flatMap(\.spec.startsAfterCompletion) + (watch?.jobs ?? []))
+    isLenient = watch?.isLenient == true
+    self.watch = watch
+    self.untilStarted = untilStarted
     self.view = view
     self.since = since
     self.now = now
-    self.waitsForNodes = waitsForNodes || view.mayMakeRoom
+    self.waitsForNodes = waitsForNodes || watch?.isLenient == true || view.mayMakeRoom
     if untilStarted { onlyStarting = Set(services.map(\.spec.name)).subtracting(services.flatMap(view.blockers)) }
-    for service in services { judge(service) }
+    let others = (watch?.rollouts ?? [:]).keys.filter { !ids.contains($0) }.sorted().compactMap(view.service)
+    var failed: Set<String> = []
+    for service in services + others {
+      let before = (failures: failures.count, waiting: waiting.count)
+      let outcome = rolloutOutcome(of: service, awaiting: watch?.rollouts[service.id])
+      judge(service, outcome, isDeclared: ids.contains(service.id))
+      if failures.count > before.failures { failed.insert(service.spec.name) }
+      guard watch != nil, !untilStarted || outcome != nil else { continue }
+      let settled = currentTasks(of: service).filter { settledAt($0, of: service) != nil }
+      let hasSucceeded = before == (failures.count, waiting.count)
+      progress.append(DeployProgress(of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, in: view))
+    }
+    let blockers = (services + others).flatMap(view.blockers)
+    keepsWaiting = isLenient && !waiting.isEmpty && failed.isDisjoint(with: blockers)
   }
 
-  private mutating func judge(_ service: ClusterService) {
+  private func rolloutOutcome(of service: ClusterService, awaiting awaited: Rollout?) -> RolloutOutcome? {
+    guard let watch, let awaited, let current = service.rollout, !service.control.isStopped, !service.deleting
+    else { return nil }
+    return RolloutOutcome(of: awaited, current: current, service: service.spec.name, wayBack: watch.wayBack)
+  }
+
+  private mutating func judge(_ service: ClusterService, _ outcome: RolloutOutcome?, isDeclared: Bool) {
+    let name = service.spec.name
+    let tasks = currentTasks(of: service)
+    let unsettled = tasks.first { settledAt($0, of: service) == nil }
+    // A paused rollout that is not awaited matters only if it has left a task behind that does not start.
+    let relevant = outcome ?? rolloutOutcome(of: service, awaiting: unsettled == nil ? nil : service.rollout)
+    guard let rollout = service.rollout, let relevant else { return judgeTasks(of: service) }
+    if let text = relevant.failure {
+      failures.append(
+        Problem(name: rollout.failedTaskName, message: text, lastLines: rollout.lastLines, isComplete: true))
+    } else if rollout.state == .promoted, let task = tasks.first(where: { $0.isStandby != $0.status.isStandby }) {
+      waiting.append(Problem(name: task.displayName, message: "has not taken over yet"))
+    } else if outcome == nil || isDeclared && (!isLenient || jobs.contains(name)) {
+      judgeTasks(of: service)
+    } else if rollout.state == .running {
+      waiting.append(Problem(name: unsettled?.displayName ?? name, message: unsettled?.delayText ?? "is being updated"))
+    }
+  }
+
+  /// Whether it still has to be scaled down, or a task that was retired has to stop.
+  private func hasSurplus(_ service: ClusterService) -> Bool {
+    if Set(currentTasks(of: service).map(\.slot)).count > service.spec.mode.replicas ?? 1 { return true }
+    return view.tasks(ofService: service.id).contains {
+      $0.desiredState != .running && $0.isPlaced && !$0.status.state.isTerminal && !isAway($0)
+    }
+  }
+
+  private mutating func judgeTasks(of service: ClusterService) {
     let name = service.spec.name
     let tasks = currentTasks(of: service)
     let unsettled = tasks.filter { settledAt($0, of: service) == nil }
@@ -78,7 +145,11 @@ package struct DeployVerdict {
       failures.append(Problem(name: name, message: "fits no node; check its constraints, \(Self.waitHint)"))
     } else if !service.isRolling, tasks.count < service.spec.mode.replicas ?? 1 {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
-    } else if onlyStarting.isEmpty, !jobs.contains(name), tasks.contains(where: { $0.status.state == .complete }) {
+    } else if watch != nil, !untilStarted, hasSurplus(service) {
+      waiting.append(Problem(name: name, message: "has not stopped its surplus tasks yet"))
+    } else if onlyStarting.isEmpty, !isLenient, !jobs.contains(name),
+      tasks.contains(where: { $0.status.state == .complete })
+    {
       notes.append("\(name) has ended with status 0; 'warren service update \(name) --force' runs it again")
     }
   }
@@ -108,11 +179,13 @@ package struct DeployVerdict {
   /// When it became healthy, completed, or had run for its monitor time. Nil while it has not.
   private func settledAt(_ task: ClusterTask, of service: ClusterService) -> Timestamp? {
     if task.status.state == .complete { return task.meta.updatedAt }
-    if onlyStarting.contains(service.spec.name), task.hasStartedContainer, !isAway(task) { return task.meta.updatedAt }
+    if onlyStarting.contains(service.spec.name), task.hasRun, !isAway(task) { return task.meta.updatedAt }
     guard task.status.isUp, !task.awaitsPostStart, !isAway(task), !jobs.contains(service.spec.name) else { return nil }
     // A container that crashes again and again may pass its check in between.
     if task.readinessCheck != nil, task.status.lastExit?.isOwnFault != true { return task.meta.updatedAt }
-    let due = task.ranFrom + service.rolloutPolicy.monitor
+    // What cannot run mostly ends in its first moment.
+    let shortMonitor: Duration = task.status.attempt == 0 ? .milliseconds(30) : .seconds(5)
+    let due = task.ranFrom + (isLenient ? shortMonitor : service.rolloutPolicy.monitor)
     return due <= now ? due : nil
   }
 
@@ -150,7 +223,7 @@ package struct DeployVerdict {
       return "failed and its restart policy allows no further attempt; \(status.message); \(logs), \(retry)"
     }
     if !status.postStartFailure.isEmpty { return "runs, but \(status.postStartFailure); correct the hook, or \(retry)" }
-    guard task.keepsFailing, task.meta.updatedAt > since else { return nil }
+    guard !isLenient, task.keepsFailing, task.meta.updatedAt > since else { return nil }
     if task.couldNotStart { return "cannot start; \(status.message.withoutFullStop); correct that and deploy again" }
     if mayHaveLackedAnother(task, of: service) { return nil }
     return "keeps exiting; \(status.message), after \(status.attempt) attempts; \(logs)"
@@ -194,10 +267,6 @@ extension StoreView {
 }
 
 extension ClusterTask {
-  fileprivate var hasStartedContainer: Bool {
-    status.state == .running ? !awaitsPostStart : status.lastExit?.isOwnFault == true && !couldNotStart
-  }
-
   fileprivate var delayText: String {
     guard status.state == .running else {
       return "is \(status.state)" + (status.message.isEmpty ? "" : ": \(status.message)")

@@ -65,3 +65,15 @@ extension StackDeploy {
     }
   }
 }
+
+extension Warren_V1_ServiceEffect {
+  package init(old: ClusterService?, new: ClusterService) {
+    self =
+      switch old {
+      case nil: .created
+      case let old? where old.revision != new.revision: .replaced
+      case let old? where old.spec != new.spec: .updated
+      case let old?: old.control.isStopped && !new.control.isStopped ? .started : .unchanged
+      }
+  }
+}

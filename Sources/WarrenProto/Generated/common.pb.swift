@@ -143,6 +143,16 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// the ingress cannot serve one of its host names
   case notPublished // = 140
+
+  /// Only in answers to a DeployIntent, because older clients fail on a kind that they do not know.
+  case portTaken // = 40
+  case notBuilt // = 41
+
+  /// the service may be that of another project
+  case overwritten // = 42
+
+  /// between Compose's and Swarm's
+  case lifeCycleChanged // = 43
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -170,6 +180,10 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case 16: self = .dataShared
     case 17: self = .dataFound
     case 30: self = .portYielded
+    case 40: self = .portTaken
+    case 41: self = .notBuilt
+    case 42: self = .overwritten
+    case 43: self = .lifeCycleChanged
     case 100: self = .standby
     case 140: self = .notPublished
     default: self = .UNRECOGNIZED(rawValue)
@@ -197,6 +211,10 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     case .dataShared: return 16
     case .dataFound: return 17
     case .portYielded: return 30
+    case .portTaken: return 40
+    case .notBuilt: return 41
+    case .overwritten: return 42
+    case .lifeCycleChanged: return 43
     case .standby: return 100
     case .notPublished: return 140
     case .UNRECOGNIZED(let i): return i
@@ -226,6 +244,10 @@ package nonisolated enum Warren_V1_FindingKind: SwiftProtobuf.Enum, Swift.CaseIt
     .standby,
     .portYielded,
     .notPublished,
+    .portTaken,
+    .notBuilt,
+    .overwritten,
+    .lifeCycleChanged,
   ]
 
 }
@@ -552,7 +574,7 @@ nonisolated extension Warren_V1_Protocol: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_FindingKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}F\u{1}FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FINDING_KIND_UNSPECIFIED\0\u{1}FINDING_KIND_CREATED\0\u{1}FINDING_KIND_UPDATED\0\u{1}FINDING_KIND_DELETED\0\u{1}FINDING_KIND_PRUNED\0\u{1}FINDING_KIND_KEPT\0\u{1}FINDING_KIND_MOVED\0\u{1}FINDING_KIND_DISOWNED\0\u{1}FINDING_KIND_MISSING_EXTERNAL\0\u{1}FINDING_KIND_UNPLACEABLE\0\u{1}FINDING_KIND_ORPHANED\0\u{1}FINDING_KIND_DATA_LEFT\0\u{1}FINDING_KIND_DATA_KEPT\0\u{1}FINDING_KIND_DATA_NEW\0\u{1}FINDING_KIND_DATA_LEFT_BEHIND\0\u{1}FINDING_KIND_DATA_MISSING\0\u{1}FINDING_KIND_DATA_SHARED\0\u{1}FINDING_KIND_DATA_FOUND\0\u{2}\u{d}FINDING_KIND_PORT_YIELDED\0\u{2}\u{a}FINDING_KIND_PORT_TAKEN\0\u{1}FINDING_KIND_NOT_BUILT\0\u{1}FINDING_KIND_OVERWRITTEN\0\u{1}FINDING_KIND_LIFE_CYCLE_CHANGED\0\u{2}9FINDING_KIND_STANDBY\0\u{2}(FINDING_KIND_NOT_PUBLISHED\0")
 }
 
 nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {

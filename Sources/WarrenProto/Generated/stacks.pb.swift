@@ -22,6 +22,62 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+package nonisolated enum Warren_V1_ServiceEffect: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case created // = 1
+  case unchanged // = 2
+
+  /// it was stopped, and is otherwise unchanged
+  case started // = 3
+
+  /// its tasks stay
+  case updated // = 4
+
+  /// a rollout replaces its tasks
+  case replaced // = 5
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .created
+    case 2: self = .unchanged
+    case 3: self = .started
+    case 4: self = .updated
+    case 5: self = .replaced
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .created: return 1
+    case .unchanged: return 2
+    case .started: return 3
+    case .updated: return 4
+    case .replaced: return 5
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Warren_V1_ServiceEffect] = [
+    .unspecified,
+    .created,
+    .unchanged,
+    .started,
+    .updated,
+    .replaced,
+  ]
+
+}
+
 /// The objects that one Compose project has deployed.
 package nonisolated struct Warren_V1_Stack: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -155,46 +211,157 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Warren_V1_ApplyServicesRequest: Sendable {
+package nonisolated struct Warren_V1_ApplyServicesRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// each of another service
-  package var changes: [Warren_V1_ServiceChange] = []
+  package var changes: [Warren_V1_ServiceChange] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
 
-  package var requestID: String = String()
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// Only say what would become of them.
-  package var dryRun: Bool = false
+  package var dryRun: Bool {
+    get {_storage._dryRun}
+    set {_uniqueStorage()._dryRun = newValue}
+  }
 
   /// Created first, unless they exist.
-  package var networks: [Warren_V1_Network] = []
+  package var networks: [Warren_V1_Network] {
+    get {_storage._networks}
+    set {_uniqueStorage()._networks = newValue}
+  }
 
-  package var volumes: [Warren_V1_Volume] = []
+  package var volumes: [Warren_V1_Volume] {
+    get {_storage._volumes}
+    set {_uniqueStorage()._volumes = newValue}
+  }
 
   /// Created, or given a new version if their value differs.
-  package var secrets: [Warren_V1_CreateSecretRequest] = []
+  package var secrets: [Warren_V1_CreateSecretRequest] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
+  }
 
   /// What has to exist already. A dry run only notes what does not.
-  package var externals: [Warren_V1_ExternalObject] = []
+  package var externals: [Warren_V1_ExternalObject] {
+    get {_storage._externals}
+    set {_uniqueStorage()._externals = newValue}
+  }
 
   /// Deletes the other services of the stack with this name.
-  package var pruneStack: String = String()
+  package var pruneStack: String {
+    get {_storage._pruneStack}
+    set {_uniqueStorage()._pruneStack = newValue}
+  }
 
   /// The stack that this deploys; every service must carry its label. With prune_stack, an operation then also deletes
   /// the networks, secrets and configs that the request does not have.
-  package var stack: String = String()
+  package var stack: String {
+    get {_storage._stack}
+    set {_uniqueStorage()._stack = newValue}
+  }
 
   /// Services that the file has, but whose profiles are not selected. They are not reported as orphaned.
-  package var inactiveServices: [String] = []
+  package var inactiveServices: [String] {
+    get {_storage._inactiveServices}
+    set {_uniqueStorage()._inactiveServices = newValue}
+  }
 
   /// as in CreateServiceRequest
-  package var localNodeID: String = String()
+  package var localNodeID: String {
+    get {_storage._localNodeID}
+    set {_uniqueStorage()._localNodeID = newValue}
+  }
 
   /// Those of volumes whose name the file spells out. Any other name was derived from the stack's, and must not be that
   /// of another stack's volume.
-  package var explicitVolumeNames: [String] = []
+  package var explicitVolumeNames: [String] {
+    get {_storage._explicitVolumeNames}
+    set {_uniqueStorage()._explicitVolumeNames = newValue}
+  }
+
+  /// In place of changes, so that a manager below feature level 11 refuses the request instead of misreading it.
+  package var intent: Warren_V1_DeployIntent {
+    get {_storage._intent ?? Warren_V1_DeployIntent()}
+    set {_uniqueStorage()._intent = newValue}
+  }
+  /// Returns true if `intent` has been explicitly set.
+  package var hasIntent: Bool {_storage._intent != nil}
+  /// Clears the value of `intent`. Subsequent reads from it will return its default value.
+  package mutating func clearIntent() {_uniqueStorage()._intent = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What files declare. The leader decides what that means for the cluster as it is in the deploy's transaction.
+package nonisolated struct Warren_V1_DeployIntent: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// also those outside the scope; their versions are ignored
+  package var services: [Warren_V1_ServiceChange] = []
+
+  /// absent for all services
+  package var scope: Warren_V1_DeployScope {
+    get {_scope ?? Warren_V1_DeployScope()}
+    set {_scope = newValue}
+  }
+  /// Returns true if `scope` has been explicitly set.
+  package var hasScope: Bool {self._scope != nil}
+  /// Clears the value of `scope`. Subsequent reads from it will return its default value.
+  package mutating func clearScope() {self._scope = nil}
+
+  /// the pull policy of a service that states none
+  package var pullMissing: Bool = false
+
+  /// also reruns the jobs that have succeeded
+  package var startExited: Bool = false
+
+  /// the client builds the missing images, or would without dry_run
+  package var builds: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _scope: Warren_V1_DeployScope? = nil
+}
+
+/// The part of a stack that is deployed, and how.
+package nonisolated struct Warren_V1_DeployScope: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var names: [String] = []
+
+  /// as ServiceChange.recreate
+  package var recreated: [String] = []
+
+  /// as ServiceChange.no_start
+  package var noStart: Bool = false
+
+  /// no deployed service gets another template
+  package var keepTemplates: Bool = false
+
+  /// a new service does not wait for those outside the scope
+  package var skipDependencies: Bool = false
+
+  /// needed although no service in the scope mounts them
+  package var extraVolumes: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -243,6 +410,17 @@ package nonisolated struct Warren_V1_ServiceChange: Sendable {
 
   /// a new service is created stopped, and a stopped one stays so
   package var noStart: Bool = false
+
+  /// These apply only in a DeployIntent.
+  package var fromCompose: Bool = false
+
+  package var statesPullPolicy: Bool = false
+
+  /// the name of the images that its `build` makes
+  package var buildRepository: String = String()
+
+  /// empty keeps the build that is deployed
+  package var builtImage: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -342,6 +520,9 @@ package nonisolated struct Warren_V1_ApplyServicesResponse: Sendable {
   /// of the stack: where a rollback would lead; 0 = nowhere
   package var previousDeploy: UInt64 = 0
 
+  /// Of an intent: one for each service. Absent in the answer to a repeated request.
+  package var effects: [Warren_V1_ServiceEffect] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -370,11 +551,73 @@ package nonisolated struct Warren_V1_CheckDeployRequest: Sendable {
   /// A container only has to have started, unless another service waits for it. Needs feature level 8.
   package var untilStarted: Bool = false
 
+  /// Has rollouts and scaling down judged too, and progress reported. Needs feature level 11.
+  package var watch: Warren_V1_DeployWatch {
+    get {_watch ?? Warren_V1_DeployWatch()}
+    set {_watch = newValue}
+  }
+  /// Returns true if `watch` has been explicitly set.
+  package var hasWatch: Bool {self._watch != nil}
+  /// Clears the value of `watch`. Subsequent reads from it will return its default value.
+  package mutating func clearWatch() {self._watch = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _watch: Warren_V1_DeployWatch? = nil
+}
+
+package nonisolated struct Warren_V1_DeployWatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// By service id, as the deploy's answer had them. A service that is not in service_ids is judged by this alone.
+  package var rollouts: Dictionary<String,Warren_V1_Rollout> = [:]
+
+  /// names of further services that have to complete
+  package var jobs: [String] = []
+
+  /// the command that undoes the deploy, for messages
+  package var wayBack: String = String()
+
+  /// For services outside a stack: no monitor time, a task that may still start is waited for, and so are the other
+  /// services after a failure.
+  package var lenient: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_DeployProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of the service
+  package var name: String = String()
+
+  package var succeeded: Bool = false
+
+  package var done: UInt32 = 0
+
+  package var total: UInt32 = 0
+
+  /// what `done` counts, such as "running"
+  package var verb: String = String()
+
+  /// what it waits for
+  package var steps: [String] = []
+
+  /// what has gone wrong, and may still end well
+  package var setbacks: [Warren_V1_DeployProblem] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// The deploy has succeeded when there is neither a failure nor anything to wait for.
@@ -400,6 +643,11 @@ package nonisolated struct Warren_V1_CheckDeployResponse: Sendable {
 
   package var notes: [String] = []
 
+  package var progress: [Warren_V1_DeployProgress] = []
+
+  /// the failures do not end the wait yet
+  package var keepWaiting: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -420,87 +668,67 @@ package nonisolated struct Warren_V1_DeployProblem: Sendable {
   /// of the task's log
   package var lastLines: [String] = []
 
+  /// the message has its subject and the way back; only with a watch
+  package var complete: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Warren_V1_StartRunRequest: @unchecked Sendable {
+package nonisolated struct Warren_V1_StartRunRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// id or name; with `declared`, its name
-  package var service: String {
-    get {_storage._service}
-    set {_uniqueStorage()._service = newValue}
-  }
+  package var service: String = String()
 
-  package var requestID: String {
-    get {_storage._requestID}
-    set {_uniqueStorage()._requestID = newValue}
-  }
+  package var requestID: String = String()
 
   /// The run gets the template that this deploy would give the service. Its networks, volumes, secrets and configs are
   /// stored. A service that exists stays as it is; one that does not is stored as stopped.
   package var declared: Warren_V1_ApplyServicesRequest {
-    get {_storage._declared ?? Warren_V1_ApplyServicesRequest()}
-    set {_uniqueStorage()._declared = newValue}
+    get {_declared ?? Warren_V1_ApplyServicesRequest()}
+    set {_declared = newValue}
   }
   /// Returns true if `declared` has been explicitly set.
-  package var hasDeclared: Bool {_storage._declared != nil}
+  package var hasDeclared: Bool {self._declared != nil}
   /// Clears the value of `declared`. Subsequent reads from it will return its default value.
-  package mutating func clearDeclared() {_uniqueStorage()._declared = nil}
+  package mutating func clearDeclared() {self._declared = nil}
 
   /// Only entrypoint, args, env, user, working_directory, labels and mounts count.
   package var overrides: Warren_V1_ContainerSpec {
-    get {_storage._overrides ?? Warren_V1_ContainerSpec()}
-    set {_uniqueStorage()._overrides = newValue}
+    get {_overrides ?? Warren_V1_ContainerSpec()}
+    set {_overrides = newValue}
   }
   /// Returns true if `overrides` has been explicitly set.
-  package var hasOverrides: Bool {_storage._overrides != nil}
+  package var hasOverrides: Bool {self._overrides != nil}
   /// Clears the value of `overrides`. Subsequent reads from it will return its default value.
-  package mutating func clearOverrides() {_uniqueStorage()._overrides = nil}
+  package mutating func clearOverrides() {self._overrides = nil}
 
   /// on its node
-  package var ports: [Warren_V1_PublishedPort] {
-    get {_storage._ports}
-    set {_uniqueStorage()._ports = newValue}
-  }
+  package var ports: [Warren_V1_PublishedPort] = []
 
   /// the service's ports too
-  package var servicePorts: Bool {
-    get {_storage._servicePorts}
-    set {_uniqueStorage()._servicePorts = newValue}
-  }
+  package var servicePorts: Bool = false
 
   /// see AttachRun
-  package var attach: Bool {
-    get {_storage._attach}
-    set {_uniqueStorage()._attach = newValue}
-  }
+  package var attach: Bool = false
 
-  package var tty: Bool {
-    get {_storage._tty}
-    set {_uniqueStorage()._tty = newValue}
-  }
+  package var tty: Bool = false
 
-  package var remove: Bool {
-    get {_storage._remove}
-    set {_uniqueStorage()._remove = newValue}
-  }
+  package var remove: Bool = false
 
   /// as in CreateServiceRequest
-  package var localNodeID: String {
-    get {_storage._localNodeID}
-    set {_uniqueStorage()._localNodeID = newValue}
-  }
+  package var localNodeID: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _declared: Warren_V1_ApplyServicesRequest? = nil
+  fileprivate var _overrides: Warren_V1_ContainerSpec? = nil
 }
 
 package nonisolated struct Warren_V1_StartRunResponse: Sendable {
@@ -672,6 +900,10 @@ package nonisolated struct Warren_V1_DeleteStacksResponse: Sendable {
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "warren.v1"
+
+nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SERVICE_EFFECT_UNSPECIFIED\0\u{1}SERVICE_EFFECT_CREATED\0\u{1}SERVICE_EFFECT_UNCHANGED\0\u{1}SERVICE_EFFECT_STARTED\0\u{1}SERVICE_EFFECT_UPDATED\0\u{1}SERVICE_EFFECT_REPLACED\0")
+}
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
@@ -903,7 +1135,161 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{3}request_id\0\u{3}dry_run\0\u{1}networks\0\u{1}volumes\0\u{1}secrets\0\u{1}externals\0\u{3}prune_stack\0\u{1}stack\0\u{3}inactive_services\0\u{3}local_node_id\0\u{3}explicit_volume_names\0\u{1}intent\0")
+
+  fileprivate class _StorageClass {
+    var _changes: [Warren_V1_ServiceChange] = []
+    var _requestID: String = String()
+    var _dryRun: Bool = false
+    var _networks: [Warren_V1_Network] = []
+    var _volumes: [Warren_V1_Volume] = []
+    var _secrets: [Warren_V1_CreateSecretRequest] = []
+    var _externals: [Warren_V1_ExternalObject] = []
+    var _pruneStack: String = String()
+    var _stack: String = String()
+    var _inactiveServices: [String] = []
+    var _localNodeID: String = String()
+    var _explicitVolumeNames: [String] = []
+    var _intent: Warren_V1_DeployIntent? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _changes = source._changes
+      _requestID = source._requestID
+      _dryRun = source._dryRun
+      _networks = source._networks
+      _volumes = source._volumes
+      _secrets = source._secrets
+      _externals = source._externals
+      _pruneStack = source._pruneStack
+      _stack = source._stack
+      _inactiveServices = source._inactiveServices
+      _localNodeID = source._localNodeID
+      _explicitVolumeNames = source._explicitVolumeNames
+      _intent = source._intent
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._volumes) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._secrets) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._externals) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._pruneStack) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._inactiveServices) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._explicitVolumeNames) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._intent) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 1)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
+      }
+      if _storage._dryRun != false {
+        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 3)
+      }
+      if !_storage._networks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 4)
+      }
+      if !_storage._volumes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._volumes, fieldNumber: 5)
+      }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._secrets, fieldNumber: 6)
+      }
+      if !_storage._externals.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._externals, fieldNumber: 7)
+      }
+      if !_storage._pruneStack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._pruneStack, fieldNumber: 8)
+      }
+      if !_storage._stack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stack, fieldNumber: 9)
+      }
+      if !_storage._inactiveServices.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._inactiveServices, fieldNumber: 10)
+      }
+      if !_storage._localNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._localNodeID, fieldNumber: 11)
+      }
+      if !_storage._explicitVolumeNames.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._explicitVolumeNames, fieldNumber: 12)
+      }
+      try { if let v = _storage._intent {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ApplyServicesRequest, rhs: Warren_V1_ApplyServicesRequest) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._dryRun != rhs_storage._dryRun {return false}
+        if _storage._networks != rhs_storage._networks {return false}
+        if _storage._volumes != rhs_storage._volumes {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
+        if _storage._externals != rhs_storage._externals {return false}
+        if _storage._pruneStack != rhs_storage._pruneStack {return false}
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._inactiveServices != rhs_storage._inactiveServices {return false}
+        if _storage._localNodeID != rhs_storage._localNodeID {return false}
+        if _storage._explicitVolumeNames != rhs_storage._explicitVolumeNames {return false}
+        if _storage._intent != rhs_storage._intent {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -911,76 +1297,100 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.volumes) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.externals) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.pruneStack) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.stack) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.inactiveServices) }()
-      case 11: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.explicitVolumeNames) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._scope) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.pullMissing) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.startExited) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.builds) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.changes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 1)
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 1)
     }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    try { if let v = self._scope {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.pullMissing != false {
+      try visitor.visitSingularBoolField(value: self.pullMissing, fieldNumber: 3)
     }
-    if self.dryRun != false {
-      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 3)
+    if self.startExited != false {
+      try visitor.visitSingularBoolField(value: self.startExited, fieldNumber: 4)
     }
-    if !self.networks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 4)
-    }
-    if !self.volumes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.volumes, fieldNumber: 5)
-    }
-    if !self.secrets.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 6)
-    }
-    if !self.externals.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.externals, fieldNumber: 7)
-    }
-    if !self.pruneStack.isEmpty {
-      try visitor.visitSingularStringField(value: self.pruneStack, fieldNumber: 8)
-    }
-    if !self.stack.isEmpty {
-      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 9)
-    }
-    if !self.inactiveServices.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.inactiveServices, fieldNumber: 10)
-    }
-    if !self.localNodeID.isEmpty {
-      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 11)
-    }
-    if !self.explicitVolumeNames.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.explicitVolumeNames, fieldNumber: 12)
+    if self.builds != false {
+      try visitor.visitSingularBoolField(value: self.builds, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Warren_V1_ApplyServicesRequest, rhs: Warren_V1_ApplyServicesRequest) -> Bool {
-    if lhs.changes != rhs.changes {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs.dryRun != rhs.dryRun {return false}
-    if lhs.networks != rhs.networks {return false}
-    if lhs.volumes != rhs.volumes {return false}
-    if lhs.secrets != rhs.secrets {return false}
-    if lhs.externals != rhs.externals {return false}
-    if lhs.pruneStack != rhs.pruneStack {return false}
-    if lhs.stack != rhs.stack {return false}
-    if lhs.inactiveServices != rhs.inactiveServices {return false}
-    if lhs.localNodeID != rhs.localNodeID {return false}
-    if lhs.explicitVolumeNames != rhs.explicitVolumeNames {return false}
+  package static func ==(lhs: Warren_V1_DeployIntent, rhs: Warren_V1_DeployIntent) -> Bool {
+    if lhs.services != rhs.services {return false}
+    if lhs._scope != rhs._scope {return false}
+    if lhs.pullMissing != rhs.pullMissing {return false}
+    if lhs.startExited != rhs.startExited {return false}
+    if lhs.builds != rhs.builds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployScope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployScope"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}recreated\0\u{3}no_start\0\u{3}keep_templates\0\u{3}skip_dependencies\0\u{3}extra_volumes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.recreated) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.keepTemplates) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.skipDependencies) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.extraVolumes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 1)
+    }
+    if !self.recreated.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.recreated, fieldNumber: 2)
+    }
+    if self.noStart != false {
+      try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 3)
+    }
+    if self.keepTemplates != false {
+      try visitor.visitSingularBoolField(value: self.keepTemplates, fieldNumber: 4)
+    }
+    if self.skipDependencies != false {
+      try visitor.visitSingularBoolField(value: self.skipDependencies, fieldNumber: 5)
+    }
+    if !self.extraVolumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.extraVolumes, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeployScope, rhs: Warren_V1_DeployScope) -> Bool {
+    if lhs.names != rhs.names {return false}
+    if lhs.recreated != rhs.recreated {return false}
+    if lhs.noStart != rhs.noStart {return false}
+    if lhs.keepTemplates != rhs.keepTemplates {return false}
+    if lhs.skipDependencies != rhs.skipDependencies {return false}
+    if lhs.extraVolumes != rhs.extraVolumes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1023,7 +1433,7 @@ nonisolated extension Warren_V1_ExternalObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}version\0\u{1}position\0\u{3}relative_mounts\0\u{1}recreate\0\u{3}no_start\0\u{3}from_compose\0\u{3}states_pull_policy\0\u{3}build_repository\0\u{3}built_image\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1037,6 +1447,10 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.relativeMounts) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.recreate) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.noStart) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.fromCompose) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.statesPullPolicy) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.buildRepository) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.builtImage) }()
       default: break
       }
     }
@@ -1065,6 +1479,18 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if self.noStart != false {
       try visitor.visitSingularBoolField(value: self.noStart, fieldNumber: 6)
     }
+    if self.fromCompose != false {
+      try visitor.visitSingularBoolField(value: self.fromCompose, fieldNumber: 7)
+    }
+    if self.statesPullPolicy != false {
+      try visitor.visitSingularBoolField(value: self.statesPullPolicy, fieldNumber: 8)
+    }
+    if !self.buildRepository.isEmpty {
+      try visitor.visitSingularStringField(value: self.buildRepository, fieldNumber: 9)
+    }
+    if !self.builtImage.isEmpty {
+      try visitor.visitSingularStringField(value: self.builtImage, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1075,6 +1501,10 @@ nonisolated extension Warren_V1_ServiceChange: SwiftProtobuf.Message, SwiftProto
     if lhs.relativeMounts != rhs.relativeMounts {return false}
     if lhs.recreate != rhs.recreate {return false}
     if lhs.noStart != rhs.noStart {return false}
+    if lhs.fromCompose != rhs.fromCompose {return false}
+    if lhs.statesPullPolicy != rhs.statesPullPolicy {return false}
+    if lhs.buildRepository != rhs.buildRepository {return false}
+    if lhs.builtImage != rhs.builtImage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1185,7 +1615,7 @@ nonisolated extension Warren_V1_ResolvedPath: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyServicesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}changes\0\u{1}warnings\0\u{1}volumes\0\u{1}findings\0\u{3}operation_id\0\u{3}previous_deploy\0\u{3}resolved_paths\0\u{1}effects\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1201,6 +1631,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
       case 6: try { try decoder.decodeSingularStringField(value: &self.operationID) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.previousDeploy) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.resolvedPaths) }()
+      case 9: try { try decoder.decodeRepeatedEnumField(value: &self.effects) }()
       default: break
       }
     }
@@ -1231,6 +1662,9 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if !self.resolvedPaths.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.resolvedPaths, fieldNumber: 8)
     }
+    if !self.effects.isEmpty {
+      try visitor.visitPackedEnumField(value: self.effects, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1243,6 +1677,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
     if lhs.findings != rhs.findings {return false}
     if lhs.operationID != rhs.operationID {return false}
     if lhs.previousDeploy != rhs.previousDeploy {return false}
+    if lhs.effects != rhs.effects {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1250,7 +1685,7 @@ nonisolated extension Warren_V1_ApplyServicesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CheckDeployRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0\u{3}until_started\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_ids\0\u{1}since\0\u{3}wait_for_nodes\0\u{3}until_started\0\u{1}watch\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1262,6 +1697,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.waitForNodes) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.untilStarted) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._watch) }()
       default: break
       }
     }
@@ -1284,6 +1720,9 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
     if self.untilStarted != false {
       try visitor.visitSingularBoolField(value: self.untilStarted, fieldNumber: 4)
     }
+    try { if let v = self._watch {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1292,6 +1731,112 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
     if lhs._since != rhs._since {return false}
     if lhs.waitForNodes != rhs.waitForNodes {return false}
     if lhs.untilStarted != rhs.untilStarted {return false}
+    if lhs._watch != rhs._watch {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployWatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployWatch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rollouts\0\u{1}jobs\0\u{3}way_back\0\u{1}lenient\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_Rollout>.self, value: &self.rollouts) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.wayBack) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.rollouts.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_Rollout>.self, value: self.rollouts, fieldNumber: 1)
+    }
+    if !self.jobs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobs, fieldNumber: 2)
+    }
+    if !self.wayBack.isEmpty {
+      try visitor.visitSingularStringField(value: self.wayBack, fieldNumber: 3)
+    }
+    if self.lenient != false {
+      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeployWatch, rhs: Warren_V1_DeployWatch) -> Bool {
+    if lhs.rollouts != rhs.rollouts {return false}
+    if lhs.jobs != rhs.jobs {return false}
+    if lhs.wayBack != rhs.wayBack {return false}
+    if lhs.lenient != rhs.lenient {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_DeployProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeployProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}succeeded\0\u{1}done\0\u{1}total\0\u{1}verb\0\u{1}steps\0\u{1}setbacks\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.succeeded) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.done) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.total) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.verb) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.steps) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.setbacks) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.succeeded != false {
+      try visitor.visitSingularBoolField(value: self.succeeded, fieldNumber: 2)
+    }
+    if self.done != 0 {
+      try visitor.visitSingularUInt32Field(value: self.done, fieldNumber: 3)
+    }
+    if self.total != 0 {
+      try visitor.visitSingularUInt32Field(value: self.total, fieldNumber: 4)
+    }
+    if !self.verb.isEmpty {
+      try visitor.visitSingularStringField(value: self.verb, fieldNumber: 5)
+    }
+    if !self.steps.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.steps, fieldNumber: 6)
+    }
+    if !self.setbacks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.setbacks, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_DeployProgress, rhs: Warren_V1_DeployProgress) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.succeeded != rhs.succeeded {return false}
+    if lhs.done != rhs.done {return false}
+    if lhs.total != rhs.total {return false}
+    if lhs.verb != rhs.verb {return false}
+    if lhs.steps != rhs.steps {return false}
+    if lhs.setbacks != rhs.setbacks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1299,7 +1844,7 @@ nonisolated extension Warren_V1_CheckDeployRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CheckDeployResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}checked_at\0\u{1}failures\0\u{1}waiting\0\u{1}notes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}checked_at\0\u{1}failures\0\u{1}waiting\0\u{1}notes\0\u{1}progress\0\u{3}keep_waiting\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1311,6 +1856,8 @@ nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, Swif
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.waiting) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.notes) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.progress) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.keepWaiting) }()
       default: break
       }
     }
@@ -1333,6 +1880,12 @@ nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, Swif
     if !self.notes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.notes, fieldNumber: 4)
     }
+    if !self.progress.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.progress, fieldNumber: 5)
+    }
+    if self.keepWaiting != false {
+      try visitor.visitSingularBoolField(value: self.keepWaiting, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1341,6 +1894,8 @@ nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, Swif
     if lhs.failures != rhs.failures {return false}
     if lhs.waiting != rhs.waiting {return false}
     if lhs.notes != rhs.notes {return false}
+    if lhs.progress != rhs.progress {return false}
+    if lhs.keepWaiting != rhs.keepWaiting {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1348,7 +1903,7 @@ nonisolated extension Warren_V1_CheckDeployResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployProblem"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}last_lines\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}last_lines\0\u{1}complete\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1359,6 +1914,7 @@ nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.lastLines) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.complete) }()
       default: break
       }
     }
@@ -1374,6 +1930,9 @@ nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProto
     if !self.lastLines.isEmpty {
       try visitor.visitRepeatedStringField(value: self.lastLines, fieldNumber: 3)
     }
+    if self.complete != false {
+      try visitor.visitSingularBoolField(value: self.complete, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1381,6 +1940,7 @@ nonisolated extension Warren_V1_DeployProblem: SwiftProtobuf.Message, SwiftProto
     if lhs.name != rhs.name {return false}
     if lhs.message != rhs.message {return false}
     if lhs.lastLines != rhs.lastLines {return false}
+    if lhs.complete != rhs.complete {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1390,130 +1950,76 @@ nonisolated extension Warren_V1_StartRunRequest: SwiftProtobuf.Message, SwiftPro
   package static let protoMessageName: String = _protobuf_package + ".StartRunRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}service\0\u{3}request_id\0\u{1}declared\0\u{1}overrides\0\u{1}ports\0\u{3}service_ports\0\u{1}attach\0\u{1}tty\0\u{1}remove\0\u{3}local_node_id\0")
 
-  fileprivate class _StorageClass {
-    var _service: String = String()
-    var _requestID: String = String()
-    var _declared: Warren_V1_ApplyServicesRequest? = nil
-    var _overrides: Warren_V1_ContainerSpec? = nil
-    var _ports: [Warren_V1_PublishedPort] = []
-    var _servicePorts: Bool = false
-    var _attach: Bool = false
-    var _tty: Bool = false
-    var _remove: Bool = false
-    var _localNodeID: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _service = source._service
-      _requestID = source._requestID
-      _declared = source._declared
-      _overrides = source._overrides
-      _ports = source._ports
-      _servicePorts = source._servicePorts
-      _attach = source._attach
-      _tty = source._tty
-      _remove = source._remove
-      _localNodeID = source._localNodeID
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._service) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._declared) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._overrides) }()
-        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._ports) }()
-        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._servicePorts) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._attach) }()
-        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._tty) }()
-        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._remove) }()
-        case 10: try { try decoder.decodeSingularStringField(value: &_storage._localNodeID) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._declared) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._overrides) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.ports) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.servicePorts) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.attach) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.tty) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.localNodeID) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._service.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._service, fieldNumber: 1)
-      }
-      if !_storage._requestID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
-      }
-      try { if let v = _storage._declared {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._overrides {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if !_storage._ports.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._ports, fieldNumber: 5)
-      }
-      if _storage._servicePorts != false {
-        try visitor.visitSingularBoolField(value: _storage._servicePorts, fieldNumber: 6)
-      }
-      if _storage._attach != false {
-        try visitor.visitSingularBoolField(value: _storage._attach, fieldNumber: 7)
-      }
-      if _storage._tty != false {
-        try visitor.visitSingularBoolField(value: _storage._tty, fieldNumber: 8)
-      }
-      if _storage._remove != false {
-        try visitor.visitSingularBoolField(value: _storage._remove, fieldNumber: 9)
-      }
-      if !_storage._localNodeID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._localNodeID, fieldNumber: 10)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 1)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    }
+    try { if let v = self._declared {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._overrides {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.ports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.ports, fieldNumber: 5)
+    }
+    if self.servicePorts != false {
+      try visitor.visitSingularBoolField(value: self.servicePorts, fieldNumber: 6)
+    }
+    if self.attach != false {
+      try visitor.visitSingularBoolField(value: self.attach, fieldNumber: 7)
+    }
+    if self.tty != false {
+      try visitor.visitSingularBoolField(value: self.tty, fieldNumber: 8)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 9)
+    }
+    if !self.localNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.localNodeID, fieldNumber: 10)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_StartRunRequest, rhs: Warren_V1_StartRunRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._service != rhs_storage._service {return false}
-        if _storage._requestID != rhs_storage._requestID {return false}
-        if _storage._declared != rhs_storage._declared {return false}
-        if _storage._overrides != rhs_storage._overrides {return false}
-        if _storage._ports != rhs_storage._ports {return false}
-        if _storage._servicePorts != rhs_storage._servicePorts {return false}
-        if _storage._attach != rhs_storage._attach {return false}
-        if _storage._tty != rhs_storage._tty {return false}
-        if _storage._remove != rhs_storage._remove {return false}
-        if _storage._localNodeID != rhs_storage._localNodeID {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.service != rhs.service {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs._declared != rhs._declared {return false}
+    if lhs._overrides != rhs._overrides {return false}
+    if lhs.ports != rhs.ports {return false}
+    if lhs.servicePorts != rhs.servicePorts {return false}
+    if lhs.attach != rhs.attach {return false}
+    if lhs.tty != rhs.tty {return false}
+    if lhs.remove != rhs.remove {return false}
+    if lhs.localNodeID != rhs.localNodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import Testing
+import WarrenProto
 
 @testable import Manager
 
@@ -8,6 +9,7 @@ import Testing
 @Suite struct DeployVerdictTests {
   private var cluster = SimulatedCluster(seed: 1)
   private var since: Timestamp
+  private var watch: DeployVerdict.Watch?
 
   init() throws {
     since = cluster.now
@@ -82,7 +84,8 @@ import Testing
 
   private func verdict(waitsForNodes: Bool = false) -> DeployVerdict {
     DeployVerdict(
-      of: cluster.services.map(\.id), in: cluster.view, since: since, now: cluster.now, waitsForNodes: waitsForNodes)
+      of: cluster.services.map(\.id), in: cluster.view, since: since, now: cluster.now, waitsForNodes: waitsForNodes,
+      watch: watch)
   }
 
   private var outcome: String { verdict().failures.isEmpty ? verdict().waiting.isEmpty ? "ok" : "waits" : "fails" }
@@ -146,6 +149,66 @@ import Testing
     try cluster.update { try $0.startEndedTasks(of: service, now: .epoch) }
     try cluster.work()
     #expect((task("web") == nil) == (state == .complete && restart == .none))
+  }
+
+  private mutating func startWatching(isLenient: Bool = false) {
+    var watch = DeployVerdict.Watch()
+    watch.isLenient = isLenient
+    watch.wayBack = "undo"
+    for service in cluster.services { watch.rollouts[service.id] = service.rollout }
+    self.watch = watch
+  }
+
+  @Test(arguments: [false, true])
+  mutating func aWatchedRolloutFailsWhenItIsPaused(isLenient: Bool) throws {
+    try add("db")
+    try run("db")
+    try redeploy()
+    startWatching(isLenient: isLenient)
+    #expect(outcome == "waits" && verdict().progress.map(\.wire.verb) == ["updated"])
+    try report("db") { $0.state = .shutdown }
+    try crash("db", times: 5)
+    let failure = try #require(verdict().failures.first)
+    #expect(failure.message.hasPrefix("the update of db is paused") && failure.message.hasSuffix("back with 'undo'"))
+    #expect(failure.name == "db.1" && failure.lastLines == ["no password"])
+    watch = nil
+    #expect(outcome == "waits", "an older client judges the rollout itself")
+  }
+
+  @Test mutating func aWatchedRolloutFailsWhenAnotherTakesOver() throws {
+    try add("db")
+    try run("db")
+    try redeploy()
+    startWatching()
+    try redeploy()
+    #expect(verdict().failures.first?.message.contains("took over") == true)
+  }
+
+  @Test mutating func aWatchWaitsForScalingDown() throws {
+    try add("web")
+    try run("web")
+    startWatching()
+    var service = cluster.services[0]
+    service.spec.mode = .replicated(replicas: 0)
+    try cluster.update { try $0.put(service) }
+    try cluster.work()
+    #expect(outcome == "waits")
+    try report("web") { $0.state = .shutdown }
+    #expect(outcome == "ok")
+  }
+
+  @Test mutating func aLenientWatchOutlastsCrashesAndWaitsForTheOthers() throws {
+    try add("db")
+    try add("web")
+    startWatching(isLenient: true)
+    try crash("db", times: 5)
+    #expect(outcome == "waits")
+    #expect(verdict().progress.flatMap(\.wire.setbacks).map(\.lastLines) == [["no password"]])
+    try report("db") { $0.state = .failed }
+    #expect(outcome == "fails" && verdict().keepsWaiting)
+    try run("web")
+    try cluster.advance(.seconds(1))
+    #expect(outcome == "fails" && !verdict().keepsWaiting)
   }
 
   @Test mutating func aFailedUpdateHoldsItsDependants() throws {

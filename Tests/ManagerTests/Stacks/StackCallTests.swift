@@ -19,6 +19,22 @@ import WarrenProto
     return try await fixture.client.call { [request] in try await $0.applyServices(request) }
   }
 
+  @Test func anIntentIsAnsweredWithItsEffects() async throws {
+    try await VolumeFixture.run { fixture in
+      try await Self.deploy(["web", "db"], fixture)
+      var services = ["WEB", "db", "new"].map { StackFixture.service($0) { $0.mode = .replicated(replicas: 0) } }
+      services[1].task.container.image = "app:2"
+      var request = StackFixture.request(.init(services: services), prunes: false, in: fixture.view)
+      request.intent.services = request.changes
+      request.changes = []
+      for isDryRun in [true, false] {
+        request.dryRun = isDryRun
+        let answer = try await fixture.client.call { [request] in try await $0.applyServices(request) }
+        #expect(answer.effects == [.unchanged, .replaced, .created])
+      }
+    }
+  }
+
   @Test func aRepeatedRequestIsAnsweredAndNotExecuted() async throws {
     try await VolumeFixture.run { fixture in
       try await Self.deploy(["web"], fixture)

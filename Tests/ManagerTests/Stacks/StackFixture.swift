@@ -105,7 +105,7 @@ struct StackFixture {
   @discardableResult
   mutating func commit(_ request: Warren_V1_ApplyServicesRequest) throws -> Deploy.Outcome {
     let context = Deploy.Context(sealer: sealer, now: cluster.now)
-    let deploy = try Deploy(request) { .random() }
+    let deploy = try Deploy(request) { .random() }.decided(in: view)
     return try cluster.update { try deploy.apply(to: &$0, context) }
   }
 

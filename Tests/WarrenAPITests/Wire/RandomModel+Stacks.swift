@@ -6,7 +6,7 @@ extension RandomModel {
     .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .missingExternal, .unplaceable, .orphaned,
     .dataLeft,
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
-    .standby, .portYielded, .notPublished,
+    .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,

@@ -1,0 +1,148 @@
+import ClusterModel
+import ClusterStore
+import WarrenProto
+
+/// Decides what declared services become in the cluster as it is. Clients before 0.4.0 do that themselves.
+struct DeployIntent: Sendable {
+  let wire: Warren_V1_DeployIntent
+  let isStack: Bool
+  let isDryRun: Bool
+
+  private var scope: Warren_V1_DeployScope { wire.scope }
+  var servicesInScope: [Warren_V1_ServiceChange] { wire.services.filter { isInScope($0.spec.name) } }
+
+  private func isInScope(_ name: String) -> Bool { !wire.hasScope || scope.names.contains(name) }
+
+  func decide(_ deploy: inout Deploy, in view: StoreView) throws(WarrenError) {
+    var changing: [TaskSpec] = []
+    for (index, var service) in deploy.services.enumerated() {
+      let old = view.service(named: service.spec.name)
+      service.version = old?.meta.version ?? 0
+      if scope.recreated.contains(service.spec.name) { service.recreates = true }
+      if scope.noStart { service.starts = false }
+      if scope.skipDependencies, old?.waitsToStart != false {
+        for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+          service.spec[keyPath: list].removeAll { !isInScope($0) }
+        }
+      }
+      if scope.keepTemplates, let old {
+        service.spec.task = old.spec.task
+        service.relativeMounts = []
+      } else {
+        deploy.remarks += try adapt(&service.spec, replacing: old?.spec, in: view)
+        changing.append(service.spec.task)
+      }
+      deploy.services[index] = service
+    }
+    // These are no orphans, and do not take a pulled image.
+    let inactive = wire.services.map(\.spec.name).filter { scope.keepTemplates || !isInScope($0) }
+    deploy.ignoredServices.formUnion(inactive.map { $0.lowercased() })
+    if changing.count < wire.services.count { narrow(&deploy.resources, to: changing) }
+  }
+
+  /// The steps that depend on what the deploy has made of the services.
+  func finish(_ outcome: inout Deploy.Outcome, in transaction: inout StoreTransaction, now: Timestamp) throws {
+    for new in outcome.services.compactMap(transaction.view.service) {
+      guard let old = transaction.base.service(new.id) else { continue }
+      if let finding = Self.lifeCycleChange(from: old.spec.task, to: new.spec) { outcome.findings.append(finding) }
+      // The tasks of a new revision run anyway.
+      if wire.startExited, !scope.noStart, old.revision == new.revision {
+        try transaction.control(new, .start, grace: nil, now: now)
+      }
+    }
+  }
+
+  private func adapt(
+    _ spec: inout ServiceSpec, replacing old: ServiceSpec?, in view: StoreView
+  ) throws(WarrenError) -> [Finding] {
+    let name = spec.name
+    guard let declared = wire.services.first(where: { $0.spec.name == name }) else { return [] }
+    var findings: [Finding] = []
+    func warn(_ kind: Finding.Kind, _ text: String) {
+      findings.append(Finding(kind, ObjectName(.service, name), text: text))
+    }
+    if let image = builtImage(of: declared, in: view) {
+      try ServiceSpec.checkImage(image)
+      spec.task.container.image = image
+      spec.task.container.options.pullPolicy = .never
+    } else {
+      if declared.buildRepository == spec.task.container.image, !wire.builds {
+        let text = "service \(name) has build and no image; deploy with --build, or name an image"
+        guard isDryRun else { throw WarrenError(.invalidArgument, text) }
+        warn(.notBuilt, text)
+      }
+      if isStack, !declared.statesPullPolicy { setPullPolicy(of: &spec.task.container, replacing: old?.task.container) }
+    }
+    for (index, port) in spec.task.ports.enumerated() where isStack && port.isMesh {
+      guard let node = view.nodes.keeper(of: port) else { continue }
+      spec.task.ports[index].isMesh = false
+      let text = "port \(port.displayText) of \(name) is taken by Warren itself on node \(node.id)"
+      warn(.portTaken, "\(text); it is opened on the task's node only")
+    }
+    guard !isStack, declared.fromCompose, let old else { return findings }
+    // Earlier versions did not create a missing directory, and the same file must not restart the service.
+    for (index, var mount) in spec.task.container.mounts.enumerated() {
+      mount.createsSource = false
+      if old.task.container.mounts.contains(mount) { spec.task.container.mounts[index] = mount }
+    }
+    if [old, spec].contains(where: { $0.labels[ServiceSpec.projectLabel] == nil }),
+      old.task.meaning != spec.task.meaning
+    {
+      let text = "service \(old.name) exists and is replaced, whichever project it is from"
+      warn(.overwritten, "\(text); 'warren stack deploy' keeps projects apart")
+    }
+    return findings
+  }
+
+  /// That of this deploy, else that of an earlier one. A service may use the image that a sibling builds.
+  private func builtImage(of service: Warren_V1_ServiceChange, in view: StoreView) -> String? {
+    let image = service.spec.task.container.image
+    let builder = ([service] + wire.services).first {
+      !$0.buildRepository.isEmpty && $0.spec.task.container.image == image
+    }
+    guard let builder else { return nil }
+    if !builder.builtImage.isEmpty { return builder.builtImage }
+    let earlier = view.service(named: builder.spec.name)?.spec.task.container.image
+    return earlier?.hasPrefix(builder.buildRepository + ":") == true ? earlier : nil
+  }
+
+  /// `stack deploy` and `compose up` have different defaults, and changing between them must replace no task.
+  private func setPullPolicy(of container: inout ContainerSpec, replacing old: ContainerSpec?) {
+    if wire.pullMissing { container.options.pullPolicy = .missing }
+    guard let old, old.image == container.image, old.options.pullPolicy != .never,
+      container.options.pullPolicy != .never
+    else { return }
+    container.options.pullPolicy = old.options.pullPolicy
+  }
+
+  /// A new value of a secret would roll the services outside the scope that use it.
+  private func narrow(_ resources: inout DeclaredResources, to tasks: [TaskSpec]) {
+    let networks = Set(tasks.flatMap(\.networks).map(\.name))
+    let volumes = Set(scope.extraVolumes + tasks.flatMap(\.namedVolumes).map(\.source))
+    let secrets = Set(tasks.flatMap(\.container.secretReferences).map(\.reference.name))
+    let all = networks.union(volumes).union(secrets)
+    resources.networks.removeAll { !networks.contains($0.name) }
+    resources.volumes.removeAll { !volumes.contains($0.name) }
+    resources.secrets.removeAll { !secrets.contains($0.secret.name) }
+    resources.externals.removeAll { !all.contains($0.name) }
+  }
+
+  private static func lifeCycleChange(from old: TaskSpec, to spec: ServiceSpec) -> Finding? {
+    let new = spec.task
+    if old.followsCompose == new.followsCompose { return nil }
+    func word(_ holds: Bool) -> String { holds ? "now" : "no longer" }
+    var changes = ["files outside volumes \(word(new.followsCompose)) survive a restart"]
+    if (old.restart.condition == .any) != (new.restart.condition == .any) {
+      changes.append("it is \(word(new.restart.condition == .any)) restarted after exit status 0")
+    }
+    if old.container.allowNewPrivileges != new.container.allowNewPrivileges {
+      changes.append("set-uid programs \(word(new.container.allowNewPrivileges)) gain privileges")
+    }
+    let cause =
+      new.followsCompose
+      ? "Swarm's life cycle to Compose's, because 'deploy' has no key other than 'resources'"
+      : "Compose's life cycle to Swarm's, because 'deploy' has a key other than 'resources'"
+    let text = "service \(spec.name) changes from \(cause): \(changes.joined(separator: ", "))"
+    return Finding(.lifeCycleChanged, ObjectName(.service, spec.name), text: text)
+  }
+}

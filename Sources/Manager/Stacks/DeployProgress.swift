@@ -1,0 +1,67 @@
+import ClusterModel
+import ClusterStore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+/// How far one service of a deploy is. It is only shown.
+package struct DeployProgress {
+  /// Keeps the answer small for a service with hundreds of replicas.
+  private static let mostLines = 10
+
+  package private(set) var wire = Warren_V1_DeployProgress()
+
+  init(
+    of service: ClusterService, _ outcome: RolloutOutcome?, settled: [ClusterTask], hasSucceeded: Bool,
+    in view: StoreView
+  ) {
+    let name = service.spec.name
+    let wanted = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    wire.name = name
+    wire.succeeded = hasSucceeded
+    wire.total = UInt32(clamping: service.spec.mode.replicas ?? Set(wanted.map(\.nodeID)).count)
+    wire.done = UInt32(clamping: settled.count { outcome == nil || $0.provenAt != nil })
+    let hasEnded = !settled.isEmpty && wanted.allSatisfy(\.status.state.isTerminal)
+    wire.verb = outcome.map { $0.isUndone ? "rolled back" : "updated" } ?? (hasEnded ? "ended" : "running")
+    if hasSucceeded { return }
+    let blockers = view.blockers(of: service)
+    if !blockers.isEmpty { wire.steps = ["\(name): starts after \(blockers.joined(separator: ", "))"] }
+    if outcome?.isUndone == true, let rollout = service.rollout {
+      addSetback("\(name): \(rollout.message); rolling back", of: rollout.failedTaskName, rollout.lastLines)
+    }
+    for task in wanted.sorted(by: { ($0.slot, $0.id) < ($1.slot, $1.id) }) {
+      if wire.steps.count + wire.setbacks.count >= Self.mostLines { break }
+      if let image = task.nextImage {
+        wire.steps.append("\(task.displayName): runs on while its node pulls \(image.reference)")
+      } else if task.revision == service.revision, !task.status.isStopped {
+        describe(task)
+      }
+    }
+  }
+
+  private mutating func describe(_ task: ClusterTask) {
+    let name = task.displayName
+    if let health = task.status.health, health.state == .unhealthy {
+      addSetback("\(name) fails its health check: \(health.output)", of: name, task.lastLines)
+    } else if [.waiting, .failed, .rejected].contains(task.status.state), !task.status.wasStoppedOnRequest {
+      addSetback("\(name): \(task.status.wire.words)", of: name, task.lastLines)
+    } else if !task.status.isUp {
+      wire.steps.append("\(name): \(task.status.wire.words)")
+    }
+  }
+
+  private mutating func addSetback(_ text: String, of task: String, _ lastLines: [String]) {
+    wire.setbacks.append(DeployVerdict.Problem(name: task, message: text, lastLines: lastLines, isComplete: true).wire)
+  }
+}
+
+extension DeployVerdict.Problem {
+  package var wire: Warren_V1_DeployProblem {
+    .with {
+      $0.name = name
+      $0.message = message
+      $0.lastLines = lastLines
+      $0.complete = isComplete
+    }
+  }
+}
