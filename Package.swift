@@ -231,8 +231,8 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
         "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
-        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioCore, .protobuf, .subprocess,
-        .systemPackage,
+        .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
+        .subprocess, .systemPackage,
       ],
       small),
     library(

@@ -28,6 +28,6 @@ struct ApplyCommand: AsyncParsableCommand {
 
   func run() async throws {
     let set = try compose.reader.read(try ApplyFiles.read(files))
-    try await Deployment(declared: set, deploying: deploying, waiting: waiting, options: options, format: format).run()
+    try await Deployment.run(deploying.request(for: set), waits: !waiting.detach, options, format)
   }
 }

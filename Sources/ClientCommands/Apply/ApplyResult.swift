@@ -4,58 +4,47 @@ import WarrenProto
 
 /// What became of one service.
 struct ApplyResult: Sendable {
-  private(set) var service: Warren_V1_Service
-  let wasNothing: Bool
-  private let oldID: String?
-  private let oldRollout: Warren_V1_Rollout?
+  var service: Warren_V1_Service
+  var effect = Warren_V1_ServiceEffect.replaced
 
-  init(change: ApplyPlan.Change, service: Warren_V1_Service) {
-    self.service = service
-    wasNothing = change.isNothing
-    oldID = change.old?.id.rawValue
-    oldRollout = change.old?.rollout?.wire
+  var isUnchanged: Bool { effect == .unchanged || effect == .started }
+
+  /// Whether its tasks are being replaced: by this change, or by an earlier one that has not ended.
+  var isRolling: Bool { service.hasRollout && (effect == .replaced || service.rollout.state != .completed) }
+
+  /// For a dry run.
+  /// - Parameter old: the service as it is, if it would change.
+  func planText(old: ClusterService?, tasks: [ClusterTask]) throws -> String {
+    let spec = try ServiceSpec(wire: service.spec)
+    if isUnchanged { return "\(spec.name) stays as it is.\n" }
+    guard let old else {
+      return "\(spec.name) is new:\n" + (try SpecFields.declared(spec)).map { "  \($0)\n" }.joined()
+    }
+    let plan = RolloutPlan(of: old, to: spec, force: effect == .replaced && spec.task == old.spec.task)
+    return "\(spec.name) changes:\n" + (try plan.text(tasks: tasks)).split(separator: "\n").map { "  \($0)\n" }.joined()
   }
 
-  /// - Parameter old: nil for one that was created.
-  init(old: Warren_V1_Service?, new: Warren_V1_Service) {
-    service = new
-    wasNothing = old?.spec == new.spec
-    oldID = old?.id
-    oldRollout = old?.rollout
-  }
-
-  /// A service whose rollout something else has started.
-  init(rolling service: Warren_V1_Service) { (self.service, wasNothing, oldID, oldRollout) = (service, false, service.id, nil) }
-
-  /// Whether its tasks are being replaced: by this change, or by one before it that has not come to its end.
-  var isRolling: Bool {
-    guard oldID != nil, service.hasRollout else { return false }
-    return service.rollout.startedAt != oldRollout?.startedAt || oldRollout?.state != .completed
-  }
-
-  /// Whether there is nothing to wait for. A rollout that is staged is as far as it goes by itself.
-  var isThere: Bool {
-    let desired = service.spec.isGlobal ? max(service.tally.desired, 1) : service.spec.replicated.replicas
-    let isAtRest = !service.hasRollout || ![.running, .paused].contains(service.rollout.state)
-    return wasNothing && isAtRest && service.tally.running == desired
-  }
-
-  /// The same, with the service as it is when its rollout has been waited for.
-  func followed(by service: Warren_V1_Service) -> ApplyResult {
-    var result = self
-    result.service = service
-    return result
-  }
-
-  /// - Parameter isOver: whether what is to be replaced is.
+  /// - Parameter isOver: its rollout has been waited for.
   func line(isOver: Bool) -> String {
     let name = service.spec.name
-    if oldID == nil { return "✓ Service created: \(name)" }
-    if wasNothing { return "✓ Service unchanged: \(name)" }
+    if effect == .created { return "✓ Service created: \(name)" }
+    if isUnchanged { return "✓ Service unchanged: \(name)" }
     if isRolling, service.rollout.kind == .rollback {
       return isOver ? "✓ Service rolled back: \(name)" : "Rollback of \(name) has begun"
     }
     if isRolling, !isOver { return "Update of \(name) has begun" }
-    return service.rollout.state == .staged ? "✓ Update staged: \(name)\n\(service.whatNext.dropLast())" : "✓ Service updated: \(name)"
+    return service.rollout.state == .staged
+      ? "✓ Update staged: \(name)\n\(service.whatNext.dropLast())" : "✓ Service updated: \(name)"
   }
+}
+
+extension ApplyResult {
+  /// - Parameter old: nil for one that was created.
+  init(old: Warren_V1_Service?, new: Warren_V1_Service) throws {
+    self.init(service: new, effect: try .init(old: old.map(ClusterService.init(wire:)), new: ClusterService(wire: new)))
+  }
+}
+
+extension Warren_V1_ApplyServicesResponse {
+  var results: [ApplyResult] { zip(services, effects).map(ApplyResult.init(service:effect:)) }
 }

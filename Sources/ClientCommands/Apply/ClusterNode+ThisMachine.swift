@@ -18,6 +18,4 @@ extension ClusterNode {
 extension [ClusterNode] {
   var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
   var readyWorkers: [ClusterNode] { filter { $0.roles.contains(.worker) && $0.state == .ready } }
-
-  func managersSupport(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: self)) != nil }
 }

@@ -13,6 +13,8 @@ struct DeployReport {
   var wayBack: String?
   /// Waits for rollouts, and otherwise only until the containers have started.
   var untilStarted = false
+  /// Without `isText`, it reports the ends of rollouts on standard error.
+  var notesRollouts = false
 
   static func printChanges(_ changes: [String]) {
     for change in changes { Terminal.line(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
@@ -21,7 +23,7 @@ struct DeployReport {
   /// A service whose tasks are replaced gets its line when that is over.
   func printServices(_ results: [ApplyResult]) {
     guard isText else { return }
-    for result in results where !waits || result.isThere || !result.isRolling {
+    for result in results where !waits || !result.isRolling {
       Terminal.line(result.line(isOver: waits))
     }
     for line in results.flatMap(\.service.assignedPortLines) { Terminal.line(line) }
@@ -32,30 +34,8 @@ struct DeployReport {
   func finish(_ results: [ApplyResult], findings: [Finding], operation: String) async throws {
     var isAtRest = false
     if waits {
-      let jobs = Set(results.flatMap(\.service.spec.startsAfterCompletion))
-      var pending = results.filter { !$0.isThere || jobs.contains($0.service.spec.name) }
-      if untilStarted { pending.removeAll { !$0.isRolling } }
-      for finding in findings where finding.kind == .updated && finding.object.kind == .service {
-        let name = finding.object.name
-        pending.removeAll { $0.service.spec.name == name }
-        let service = try await client.service(name, options.callOptions)
-        if service.hasRollout { pending.append(ApplyResult(rolling: service)) }
-      }
-      let wait = ApplyWait(client: client, timeout: options.convergenceTimeout, jobs: jobs, wayBack: wayBack)
-      let progress = { @Sendable [pending, isText] in
-        try await wait.wait(for: pending) { result in
-          if isText, result.isRolling { Terminal.line(result.line(isOver: true)) }
-        }
-      }
-      let ofStack = results.map(\.service).filter { $0.spec.labels[ServiceSpec.stackLabel] != nil }
-      if ofStack.isEmpty {
-        try await progress()
-      } else {
-        let verdict = VerdictWait(
-          client: client, options: options, services: ofStack, wayBack: wayBack, untilStarted: untilStarted)
-        try await verdict.wait(showing: progress)
-      }
-      let changed = results.filter { !$0.wasNothing }.map(\.service)
+      try await awaitVerdict(on: results, findings: findings)
+      let changed = results.filter { !$0.isUnchanged }.map(\.service)
       try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
       await client.noteHTTPS(of: results.map(\.service), after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }
@@ -67,6 +47,29 @@ struct DeployReport {
       try prune.requireSuccess()
     }
     for finding in findings where finding.kind == .kept || finding.kind == .pruned && !isAtRest { finding.printNote() }
+  }
+
+  private func awaitVerdict(on results: [ApplyResult], findings: [Finding]) async throws {
+    let services = results.map(\.service)
+    var all = results
+    for name in findings.filter({ $0.kind == .updated && $0.object.kind == .service }).map(\.object.name)
+    where !services.contains(where: { $0.spec.name == name }) {
+      all.append(ApplyResult(service: try await client.service(name, options.callOptions)))
+    }
+    var wait = VerdictWait(for: services, rolling: all.filter(\.isRolling), client, options)
+    wait.request.untilStarted = untilStarted
+    wait.request.watch.wayBack = wayBack ?? ""
+    wait.request.watch.lenient = services.allSatisfy { $0.stack == nil }
+    try await wait.wait {
+      if isText { Terminal.line($0.line(isOver: true)) } else if notesRollouts { Terminal.note($0.line(isOver: true)) }
+    }
+    for service in all.map(\.service) where !untilStarted {
+      if service.control.stopped {
+        Terminal.note(service.stoppedNote)
+      } else if let next = service.nextRunWords {
+        Terminal.note("\(service.spec.name): \(next)")
+      }
+    }
   }
 
   /// The prune waits for a rollout that is staged or keeps old tasks aside, which may take days.

@@ -1,109 +1,121 @@
 import ClusterModel
 import CommandKit
-import ServiceLifecycle
-import UnixSignals
+import NIOConcurrencyHelpers
 import WarrenAPI
 import WarrenProto
 
-/// Asks the managers for their verdict on a stack's deploy until they have one.
+/// Asks the leader for its verdict until that is final, and shows the progress that comes with it.
 struct VerdictWait {
-  let client: WarrenClient
-  let options: GlobalOptions
-  let services: [Warren_V1_Service]
-  /// The command that undoes the whole deploy, if there is one.
-  let wayBack: String?
-  var untilStarted = false
+  private typealias Verdict = Warren_V1_CheckDeployResponse
 
-  private enum Input: Sendable {
-    case verdict(Warren_V1_CheckDeployResponse)
-    case progressEnded
-    case timedOut
-    case failed(any Error)
+  private let client: WarrenClient
+  private let options: GlobalOptions
+  private let rolling: [ApplyResult]
+  /// An older leader ignores its `watch`, so a command that sets one requires `FeatureLevel.verification` first.
+  var request = Warren_V1_CheckDeployRequest()
+
+  init(
+    for services: [Warren_V1_Service] = [], rolling: [ApplyResult] = [], _ client: WarrenClient,
+    _ options: GlobalOptions
+  ) {
+    self.client = client
+    self.options = options
+    self.rolling = rolling
+    request.serviceIds = services.map(\.id)
+    request.waitForNodes = options.timeout != nil
+    for service in rolling.map(\.service) {
+      if service.hasRollout {
+        request.watch.rollouts[service.id] = service.rollout
+      } else {
+        request.serviceIds.append(service.id)
+      }
+    }
+    if services.isEmpty { request.watch.lenient = true }
   }
 
-  /// - Parameter progress: shows the services coming up, and returns when they are. A failure cancels it.
-  func wait(showing progress: @escaping @Sendable () async throws -> Void) async throws {
-    let verdict = try await finalVerdict(progress)
+  /// - Parameter rolledOut: called at the end for each rollout that has succeeded, also when another service has not.
+  func wait(rolledOut: (ApplyResult) -> Void = { _ in }) async throws {
+    let verdict = try await finalVerdict()
+    let succeeded = Set(verdict.progress.filter(\.succeeded).map(\.name))
+    for var result in rolling where succeeded.contains(result.service.spec.name) {
+      result.service = try await client.service(result.service.id, options.callOptions)
+      rolledOut(result)
+    }
     guard let first = verdict.failures.first else { return Terminal.notes(verdict.notes) }
-    for failure in verdict.failures { Self.printLastLines(of: failure) }
+    verdict.failures.flatMap(\.logLines).forEach(Terminal.note)
     for failure in verdict.failures.dropFirst() { Terminal.note(TextTable.singleLine("error: \(failure.text)")) }
-    throw WarrenError(.failedPrecondition, first.text + (wayBack.map { ", or go back with '\($0)'" } ?? ""))
+    let wayBack = first.complete || request.watch.wayBack.isEmpty ? "" : ", or go back with '\(request.watch.wayBack)'"
+    throw WarrenError(.failedPrecondition, first.text + wayBack)
   }
 
-  private func finalVerdict(
-    _ progress: @escaping @Sendable () async throws -> Void
-  ) async throws -> Warren_V1_CheckDeployResponse {
-    let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
-    let deadline = ContinuousClock.now + options.convergenceTimeout
-    let (inputs, send) = AsyncStream.makeStream(of: Input.self)
-    return try await withThrowingTaskGroup(of: Void.self) { group in
-      defer { group.cancelAll() }
-      group.addTask {
-        do {
-          try await progress()
-          send.yield(.progressEnded)
-          try await Task.sleep(until: deadline)
-          send.yield(.timedOut)
-        } catch { send.yield(.failed(error)) }
-      }
-      group.addTask {
-        do { try await poll(send) } catch { send.yield(.failed(error)) }
-      }
-      group.addTask {
-        let message = "stopped waiting; all services stay as declared and go on converging; see 'warren service list'"
-        for await _ in signals { send.yield(.failed(WarrenError(.cancelled, message))) }
-      }
-      var hasProgressEnded = false
-      var waiting: [Warren_V1_DeployProblem] = []
-      for await input in inputs {
-        switch input {
-        case .verdict(let verdict):
-          waiting = verdict.waiting
-          if !verdict.failures.isEmpty || hasProgressEnded && waiting.isEmpty { return verdict }
-        case .progressEnded: hasProgressEnded = true
-        case .timedOut:
-          waiting.forEach(Self.printLastLines)
-          throw timeoutError(waiting)
-        case .failed(let error):
-          if ContinuousClock.now >= deadline { waiting.forEach(Self.printLastLines) }
-          throw error
+  private func finalVerdict() async throws -> Verdict {
+    let stopped = "stopped waiting; all services stay as declared and go on converging; see 'warren service list'"
+    let latest = NIOLockedValueBox(Verdict())
+    do {
+      return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false) {
+        try await withDeadline(options.convergenceTimeout) {
+          try await poll { new in latest.withLockedValue { $0 = new } }
         }
       }
-      throw CancellationError()
+    } catch is DeadlineExceeded {
+      let verdict = latest.withLockedValue { $0 }
+      if !verdict.failures.isEmpty { return verdict }
+      verdict.waiting.flatMap(\.logLines).forEach(Terminal.note)
+      let reasons = verdict.waiting.isEmpty ? ["the managers gave no verdict"] : verdict.waiting.prefix(3).map(\.text)
+      throw WarrenError(
+        .deadlineExceeded,
+        "the deploy did not finish within \(DurationText.format(options.convergenceTimeout)); "
+          + "\(reasons.joined(separator: ", ")); it goes on, see 'warren service list'")
     }
   }
 
-  private func poll(_ send: AsyncStream<Input>.Continuation) async throws {
-    var request = Warren_V1_CheckDeployRequest()
-    request.serviceIds = services.map(\.id)
-    request.waitForNodes = options.timeout != nil
-    request.untilStarted = untilStarted
+  private func poll(_ observe: (Verdict) -> Void) async throws -> Verdict {
+    var request = request
+    var display = Display()
+    var pause = Duration.zero
     while true {
       do {
         let verdict = try await client.call { [request] in try await $0.checkDeploy(request) }
         if !request.hasSince { request.since = verdict.checkedAt }
-        send.yield(.verdict(verdict))
-      } catch let error as WarrenError where error.code == .unimplemented {
-        // With a manager of 0.2.0 the progress alone decides.
-        send.yield(.verdict(Warren_V1_CheckDeployResponse()))
+        observe(verdict)
+        display.show(verdict.progress)
+        if verdict.waiting.isEmpty || !verdict.failures.isEmpty && !verdict.keepWaiting { return verdict }
       } catch  where ErrorKind(error) == .unavailable {}
-      try await Task.sleep(for: .milliseconds(250))
+      pause = min(pause + .milliseconds(25), .milliseconds(250))
+      try await Task.sleep(for: pause)
     }
   }
 
-  private func timeoutError(_ waiting: [Warren_V1_DeployProblem]) -> WarrenError {
-    let reasons = waiting.isEmpty ? ["the managers gave no verdict"] : waiting.prefix(3).map(\.text)
-    return WarrenError(
-      .deadlineExceeded,
-      "the deploy did not finish within \(DurationText.format(options.convergenceTimeout)); "
-        + "\(reasons.joined(separator: ", ")); it goes on, see 'warren service list'")
-  }
+  /// A bar for each service that had to be waited for.
+  private struct Display {
+    private var printers: [String: ProgressPrinter] = [:]
+    /// The lines that were shown, and the names of the tasks whose logs were.
+    private var shown: Set<String> = []
 
-  private static func printLastLines(of problem: Warren_V1_DeployProblem) {
-    for line in problem.lastLines { Terminal.note("  " + TextTable.singleLine("\(problem.name) | \(line)")) }
+    mutating func show(_ services: [Warren_V1_DeployProgress]) {
+      if printers.isEmpty {
+        let names = services.filter { !$0.succeeded }.map(\.name)
+        let board = ProgressBoard.standardError(count: names.count)
+        for (index, name) in names.enumerated() { printers[name] = ProgressPrinter(on: board, at: index) }
+      }
+      for service in services {
+        guard var printer = printers[service.name] else { continue }
+        for step in service.steps where shown.insert(step).inserted { printer.change(step) }
+        for setback in service.setbacks where shown.insert(setback.text).inserted {
+          let log = !setback.lastLines.isEmpty && shown.insert(setback.name).inserted ? setback.logLines : []
+          for line in [setback.text] + log { printer.change(line, matters: true) }
+        }
+        printer.show(
+          name: service.name, done: Int(service.done), of: Int(service.total),
+          count: "\(service.done)/\(service.total) \(service.verb)",
+          reason: service.setbacks.first?.text ?? service.steps.first)
+        printers[service.name] = printer
+      }
+    }
   }
 }
 
 extension Warren_V1_DeployProblem {
-  var text: String { "\(name) \(message)" }
+  var text: String { complete ? message : "\(name) \(message)" }
+  fileprivate var logLines: [String] { lastLines.map { "  " + TextTable.singleLine("\(name) | \($0)") } }
 }

@@ -25,7 +25,7 @@ struct ComposeBuild: AsyncParsableCommand {
     let project = files.project
     let keys = try project.keys(services, withDependencies: withDependencies)
     let declared = try files.declared()
-    Deployment.print(declared.warnings + declared.unsupported, as: "warning: ")
+    DeployRequest.print(declared.warnings + declared.unsupported, as: "warning: ")
     let chosen = declared.services.filter { $0.build != nil && keys.contains(project.key($0.spec.name)) }
     if chosen.isEmpty { return Terminal.notes(["no service to build"]) }
     try await project.options.withClient { client in

@@ -44,7 +44,7 @@ struct ComposeConfig: AsyncParsableCommand {
     if services { return Self.lines(chosen) }
     if profiles { return Self.lines(Set(project.outline?.services.flatMap(\.profiles) ?? [])) }
     let declared = try files.declared()
-    Deployment.print(declared.warnings + declared.unsupported, as: "warning: ")
+    DeployRequest.print(declared.warnings + declared.unsupported, as: "warning: ")
     if volumes || networks { return Self.lines(declared.resourceKeys[volumes ? .volume : .network] ?? []) }
     if images {
       return Self.lines(declared.services.filter { chosen.contains(project.key($0.spec.name)) }.map(\.image))

@@ -32,11 +32,11 @@ struct ComposeRun: AsyncParsableCommand {
     let keys = try project.keys([service], withDependencies: !preparing.noDeps)
     let status = try await project.options.withClient { client in
       let deploy = try await ProjectDeploy(files, keys: keys, preparing, client)
-      let dependencies = Set(keys.subtracting([service]).map(project.serviceName))
+      let dependencies = keys.subtracting([service]).map(project.serviceName)
       if !dependencies.isEmpty {
-        let committed = try await deploy.commit(DeployScope(names: dependencies))
+        let committed = try await deploy.commit(.with { $0.names = dependencies })
         try await deploy.wait(for: committed, untilHealthy: false)
-        try await deploy.waitForConditions(of: service, among: committed.response.services)
+        try await deploy.waitForConditions(of: service, among: committed.services)
       } else if preparing.removeOrphans {
         let deployed = try await project.deployed(withOrphans: true, client)
         try await project.delete(deployed.filter { project.entry(project.key($0.spec.name)) == nil }, client)

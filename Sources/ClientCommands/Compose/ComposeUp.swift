@@ -49,14 +49,16 @@ struct ComposeUp: AsyncParsableCommand {
     }
   }
 
-  func scope(in project: Project) throws -> DeployScope {
+  func scope(in project: Project) throws -> Warren_V1_DeployScope {
     _ = try project.keys(Array(replicas().keys) + attaching.namedServices)
     let named = Set(try project.keys(services).map(project.serviceName))
     let keys = try project.keys(services, withDependencies: !preparing.noDeps)
-    var scope = DeployScope(names: Set(keys.map(project.serviceName)), keepsTemplates: noRecreate, starts: !noStart)
-    scope.skipsDependencies = preparing.noDeps
-    if forceRecreate { scope.recreated = named }
-    if alwaysRecreateDeps { scope.recreated.formUnion(scope.names.subtracting(named)) }
+    var scope = Warren_V1_DeployScope()
+    scope.names = keys.map(project.serviceName).sorted()
+    scope.recreated = scope.names.filter { named.contains($0) ? forceRecreate : alwaysRecreateDeps }
+    scope.keepTemplates = noRecreate
+    scope.noStart = noStart
+    scope.skipDependencies = preparing.noDeps
     return scope
   }
 
@@ -72,7 +74,7 @@ struct ComposeUp: AsyncParsableCommand {
       if dryRun { return try await deploy.show(scope) }
       let attached = isAttached ? try await AttachedUp(project, attaching, client) : nil
       let committed = try await deploy.commit(scope)
-      if let attached { throw ExitCode(try await attached.run(committed.response.services, named: services)) }
+      if let attached { throw ExitCode(try await attached.run(committed.services, named: services)) }
       if !noStart { try await deploy.wait(for: committed, untilHealthy: waiting.wait) }
     }
   }

@@ -42,6 +42,7 @@ struct IngressEnable: AsyncParsableCommand {
   func run() async throws {
     let request = try request()
     try await options.withClient { client in
+      if !waiting.detach { try await client.require(.verification, options.callOptions) }
       let before = try await client.ingress(options.callOptions)
       let response = try await client.call(needing: .availability) {
         try await $0.enableIngress(request, options: options.callOptions)
@@ -52,7 +53,7 @@ struct IngressEnable: AsyncParsableCommand {
       if before.proxy.spec != response.proxy.spec {
         report.wayBack = before.hasProxy ? "warren stack rollback \(IngressProxy.stack)" : "warren ingress disable"
       }
-      let result = ApplyResult(old: before.hasProxy ? before.proxy : nil, new: response.proxy)
+      let result = try ApplyResult(old: before.hasProxy ? before.proxy : nil, new: response.proxy)
       try await report.finish([result], findings: [], operation: "")
       var holder: String?
       if let address, !waiting.detach {

@@ -24,12 +24,13 @@ struct LocalCopy {
   static func all(in plan: ApplyPlan) -> [LocalCopy] {
     let paths = Dictionary(plan.paths.map { ([$0.serviceName.lowercased(), $0.mount.target], $0) }) { $1 }
     let resolved = plan.preview.resolvedPaths.filter(\.volume.path.isEmpty)
-    let containers = plan.changes.map(\.wanted.task.container)
+    let containers = plan.specs.map(\.task.container)
     return Dictionary(grouping: resolved, by: \.volume.name).sorted { $0.key < $1.key }.map { name, uses in
       var parts: [String: Part] = [:]
       for use in uses where parts[use.subpath] == nil {
         guard let path = paths[[use.serviceName.lowercased(), use.target]],
-          let mount = plan.request.changes[path.service].relativeMounts.first(where: { $0.target == use.target })
+          let mount = plan.request.intent.services[path.service]
+            .relativeMounts.first(where: { $0.target == use.target })
         else { continue }
         parts[use.subpath] = Part(
           path: path, subpath: use.subpath, useLocal: mount.useLocal, hasContent: mount.hasContent_p)
@@ -54,14 +55,12 @@ struct LocalCopy {
 
   func tree(of root: Part) -> LocalTree { LocalTree(root.path.mount.source, hiding: Set(leftOut(of: root).keys)) }
 
-  /// Nil when this machine has nothing for it.
   /// - Throws: a `DocumentError` when it is too large, or cannot be read.
-  func firstCopy() throws -> FirstCopy? {
+  func checkFirstCopy() throws {
     for root in roots {
       guard let problem = tree(of: root).problem else { continue }
       throw root.path.remark("cannot be copied to volume \(volume.name); \(explain(problem))")
     }
-    return archive
   }
 
   /// Why the files are not sent, and what to do.
@@ -77,26 +76,36 @@ struct LocalCopy {
       "it is too large to send (over \(limit)); "
       + "move away what no service needs, or hide such a directory behind an anonymous volume"
     // The managers would not take an imported volume in the place of a directory.
-    guard let command = archive?.importCommand, !replacesDirectory else { return text }
-    guard volume.hasData_p else { return "\(text); or import it first: \(command)" }
+    if roots.isEmpty || replacesDirectory { return text }
+    guard volume.hasData_p else { return "\(text); or import it first: \(importCommand)" }
     return "\(text); or replace the whole volume, which restarts its tasks and moves all that they wrote to the trash: "
-      + "\(command) --replace"
+      + "\(importCommand) --replace"
   }
 
-  private var archive: FirstCopy? {
-    let roots = roots
-    guard let first = roots.first else { return nil }
+  /// The directory on this machine that the volume's top stands for.
+  var directory: String {
+    guard let first = roots.first else { return "/" }
     let depth = first.subpath.split(separator: "/").count
-    let directory = "/" + first.path.mount.source.split(separator: "/").dropLast(depth).joined(separator: "/")
+    return "/" + first.path.mount.source.split(separator: "/").dropLast(depth).joined(separator: "/")
+  }
+
+  /// For a tar that writes the first copy to this file, or to standard output for `-`.
+  func tarArguments(writingTo archive: String) -> [String] {
     let members = roots.map { $0.path.isFile ? $0.subpath : $0.subpath.isEmpty ? "." : "\($0.subpath)/." }
-    var archive = FirstCopy(volume: volume.name, directory: directory, members: members)
+    var arguments = ["-C", directory, "-cf", archive] + (roots.allSatisfy(\.path.isFile) ? ["--dereference"] : [])
     for (root, member) in zip(roots, members) {
       for (path, isDirectory) in leftOut(of: root).sorted(by: { $0.key < $1.key }) {
         let literal = (member + path).map { #"*?[\"#.contains($0) ? "\\\($0)" : "\($0)" }.joined()
-        archive.excluded.append(isDirectory ? "\(literal)/*" : literal)
+        arguments.append("--exclude=\(literal)\(isDirectory ? "/*" : "")")
       }
     }
-    return archive
+    return arguments + ["--"] + members
+  }
+
+  /// A shell command that imports the same files, whatever their size.
+  var importCommand: String {
+    let arguments = tarArguments(writingTo: "-").map(\.shellWord).joined(separator: " ")
+    return "tar \(arguments) | warren volume import \(volume.name) -"
   }
 
   /// The hidden paths below the root that this machine has, and whether each is a directory. A directory itself is
@@ -112,5 +121,11 @@ struct LocalCopy {
       if status.st_mode & S_IFMT == S_IFREG, !hidden.readOnly.contains(path) { paths[below] = false }
     }
     return paths
+  }
+}
+
+extension String {
+  var shellWord: String {
+    allSatisfy { $0.isLetter || $0.isNumber || "./_-=".contains($0) } ? self : "'\(replacing("'", with: "'\\''"))'"
   }
 }

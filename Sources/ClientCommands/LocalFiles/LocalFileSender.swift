@@ -16,7 +16,8 @@ struct LocalFileSender {
       var notes: [String] = []
       if copy.volume.hasData_p {
         notes = try await update(copy, isDryRun: true)
-      } else if try copy.firstCopy() != nil {
+      } else {
+        try copy.checkFirstCopy()
         notes = copy.roots.map { "\($0.path.origin.path) would be copied to volume \(copy.volume.name)" }
       }
       if isText { for note in notes { Terminal.line(TextTable.singleLine(note)) } } else { Terminal.notes(notes) }
@@ -24,18 +25,19 @@ struct LocalFileSender {
   }
 
   func send(_ plan: ApplyPlan) async throws {
-    for seed in plan.seeds { try await fill(plan.preview.volumes.first { $0.name == seed.volume } ?? .init(), seed) }
+    // With something missing the deploy fails, and should leave no volume behind.
+    if plan.findings.contains(where: { [.missingExternal, .notBuilt].contains($0.kind) }) { return }
     let copies = try await self.copies(in: plan)
     // One that is too large fails the deploy before anything is sent.
-    let seeds = try copies.map { $0.volume.hasData_p ? nil : try $0.firstCopy() }
-    for (copy, seed) in zip(copies, seeds) {
-      if let seed {
-        try await fill(copy.volume, seed)
+    for copy in copies where !copy.volume.hasData_p { try copy.checkFirstCopy() }
+    for copy in copies {
+      if copy.volume.hasData_p {
+        Terminal.notes(try await update(copy, isDryRun: false))
+      } else if !copy.roots.isEmpty {
+        try await fill(copy)
         Terminal.notes(copy.roots.map { "\($0.path.origin.path) was copied to volume \(copy.volume.name)" })
         // This records the base. Without one the next deploy reports conflicts, or why it cannot compare.
         _ = try? await client.syncFiles(LocalSnapshot(copy).sync, to: copy.volume.name, options.streamOptions)
-      } else if copy.volume.hasData_p {
-        Terminal.notes(try await update(copy, isDryRun: false))
       }
     }
   }
@@ -90,13 +92,13 @@ struct LocalFileSender {
   private static func warn(_ text: String) { Terminal.note(TextTable.singleLine("warning: \(text)")) }
 
   /// Creates a volume with a copy of paths on this machine, before its first task can find it empty.
-  /// - Parameter volume: as the dry run has placed it.
-  private func fill(_ volume: Warren_V1_Volume, _ seed: FirstCopy) async throws {
+  private func fill(_ copy: LocalCopy) async throws {
+    let volume = copy.volume
     try await LocalProgram.withTemporaryDirectory { directory in
       let archive = "\(directory)/seed.tar"
-      try await LocalProgram.run("tar", seed.tarArguments(writingTo: archive), to: "copy \(seed.directory)")
+      try await LocalProgram.run("tar", copy.tarArguments(writingTo: archive), to: "copy \(copy.directory)")
       let create = Warren_V1_CreateVolumeRequest.with {
-        $0.name = seed.volume
+        $0.name = volume.name
         $0.labels = volume.labels
         $0.driver = "local"
         if volume.hasOrigin { $0.origin = volume.origin }
@@ -106,7 +108,7 @@ struct LocalFileSender {
         _ = try await client.call { try await $0.createVolume(create, options: options.callOptions) }
       } catch let error as WarrenError where error.code == .alreadyExists {}
       let request = Warren_V1_ImportVolumeRequest.with {
-        $0.name = seed.volume
+        $0.name = volume.name
         $0.nodeID = volume.nodeID
       }
       _ = try await client.importVolume(request, from: try ArchiveFile(archive), options.streamOptions)

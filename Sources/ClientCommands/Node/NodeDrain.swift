@@ -49,22 +49,15 @@ struct NodeDrain: AsyncParsableCommand {
 
   /// - Returns: what was moved and what stays, once the node drains; nil when the managers go on with it alone.
   private func drainWithVolumes(_ client: WarrenClient) async throws -> [Finding]? {
-    do {
-      let start = { try await client.startDrain(ofNode: id, grace: grace, options.callOptions) }
-      if waiting.detach {
-        _ = try await start()
-        return nil
-      }
-      let operation = try await OperationWait(client: client, timeout: options.timeout).run(start)
-      printMoves(operation.findings)
-      try operation.requireSuccess()
-      return operation.findings
-    } catch let error as WarrenError where error.reason == .managersTooOld {
-      let findings = try await client.moveAllVolumes(from: try await readNode(client).id, options)
-      printMoves(findings)
-      _ = try await setDraining(client)
-      return findings
+    let start = { try await client.startDrain(ofNode: id, grace: grace, options.callOptions) }
+    if waiting.detach {
+      _ = try await start()
+      return nil
     }
+    let operation = try await OperationWait(client: client, timeout: options.timeout).run(start)
+    printMoves(operation.findings)
+    try operation.requireSuccess()
+    return operation.findings
   }
 
   private func printMoves(_ findings: [Finding]) {

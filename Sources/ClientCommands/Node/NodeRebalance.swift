@@ -18,6 +18,7 @@ struct NodeRebalance: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
+      if !dryRun, !waiting.detach { try await client.require(.verification, options.callOptions) }
       let request = Warren_V1_RebalanceRequest.with {
         $0.dryRun = dryRun
         $0.requestID = RequestRecord.ID.random().rawValue
@@ -31,8 +32,7 @@ struct NodeRebalance: AsyncParsableCommand {
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }
       let isText = format.output == .table && !format.quiet
-      let wait = ApplyWait(client: client, timeout: options.convergenceTimeout)
-      try await wait.wait(for: response.services.map(ApplyResult.init(rolling:))) {
+      try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options).wait {
         if isText, !$0.service.control.stopped { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
       }
     }

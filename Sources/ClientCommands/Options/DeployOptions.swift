@@ -1,5 +1,6 @@
 import ArgumentParser
 import Manifests
+import WarrenProto
 
 /// What decides how a Compose file is read.
 struct ComposeOptions: ParsableArguments {
@@ -24,4 +25,10 @@ struct DeployOptions: ParsableArguments {
       "Let this machine's files win for this relative path of the Compose file (repeatable).", valueName: "path"),
     completion: .file())
   var useLocal: [String] = []
+
+  func request(for documents: DocumentSet, prunes: Bool = false) -> DeployRequest {
+    DeployRequest(
+      documents: documents, isDryRun: dryRun, ignoresUnsupported: ignoreUnsupported, useLocal: useLocal, prunes: prunes,
+      intent: .with { $0.builds = build })
+  }
 }

@@ -21,15 +21,12 @@ struct ConvergenceWait {
   let client: WarrenClient
   let serviceID: String
   let timeout: Duration
-  var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
-  /// The command that undoes the whole deploy, if there is one.
-  var wayBack: String?
 
   /// Throws `deadlineExceeded` (with the reasons), `cancelled` after Ctrl-C, `internalError` when a task has given up, `notFound` when
   /// somebody else has deleted the service.
   func wait(for start: ServiceProgress) async throws {
     var progress = start
-    var printer = makePrinter()
+    var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     var logged = Set<String>()
     var settling: Task<Void, any Error>?
@@ -126,8 +123,7 @@ struct ConvergenceWait {
       printer.show(name: progress.name, done: 0, of: left, count: "\(left) \(left == 1 ? "task" : "tasks") left", reason: reason)
     } else {
       let (running, desired) = (progress.running(now: now), progress.desired)
-      let hasEnded = progress.monitor > .zero && running > 0 && progress.wanted.allSatisfy(\.status.state.isTerminal)
-      let count = "\(running)/\(desired) \(hasEnded ? "ended" : "running")"
+      let count = "\(running)/\(desired) running"
       printer.show(name: progress.name, done: running, of: desired, count: count, reason: reason)
     }
   }
@@ -175,7 +171,6 @@ struct ConvergenceWait {
       .internalError,
       "\(task.displayName) failed and its restart policy allows no further attempt; \(task.status.message); see 'warren service logs \(task.serviceName)'"
         + ", run it again with 'warren service update \(task.serviceName) --force'"
-        + (wayBack.map { ", or go back with '\($0)'" } ?? "")
     )
   }
 }

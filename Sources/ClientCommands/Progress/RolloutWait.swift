@@ -11,9 +11,6 @@ import WarrenProto
 struct RolloutWait {
   let client: WarrenClient
   let timeout: Duration
-  var makePrinter: @Sendable () -> ProgressPrinter = { .standardError() }
-  /// The command that undoes the whole deploy, if there is one.
-  var wayBack: String?
 
   /// - Returns: the service as it is then.
   /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the last lines of the container
@@ -49,58 +46,35 @@ struct RolloutWait {
   }
 
   private func follow(_ asked: Warren_V1_Service) async throws -> Warren_V1_Service {
-    var printer = makePrinter()
+    var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     var wasTold = false
     var told = Set<String>()
     while true {
       let service = try await client.service(asked.id, .defaults)
-      let (rollout, name) = (service.rollout, service.spec.name)
+      let name = service.spec.name
       if service.control.stopped {
         printer.change(service.stoppedNote, matters: true)
         return service
       }
-      let isUndone = asked.rollout.kind == .update && rollout.kind == .rollback && rollout.fromRevision == asked.rollout.toRevision
-      // The leader brings back a beginning that is ahead of its own clock.
-      let isSame = rollout.toRevision == asked.rollout.toRevision && Timestamp(wire: rollout.startedAt) <= Timestamp(wire: asked.rollout.startedAt)
-      guard isUndone || isSame else {
-        throw WarrenError(
-          .failedPrecondition, "another change of \(name) took over, to revision \(rollout.toRevision); see 'warren service history \(name)'")
-      }
+      let rollout = try Rollout(wire: service.rollout)
+      let outcome = RolloutOutcome(of: try Rollout(wire: asked.rollout), current: rollout, service: name)
+      let isUndone = outcome.isUndone
       if isUndone, !wasTold {
         wasTold = true
         printer.change("\(name): \(rollout.message); rolling back", matters: true)
-        tellLastWords(of: service, &printer)
+        printLastLines(of: rollout, &printer)
       }
       let reasons = try await reasons(why: service)
       for reason in reasons where told.insert(reason).inserted { printer.change(reason) }
       let (done, total) = (Int(service.tally.updated), Int(service.tally.desired))
       let count = "\(done)/\(total) \(isUndone ? "rolled back" : "updated")"
       printer.show(name: name, done: done, of: total, count: count, reason: reasons.first)
-      switch rollout.state {
-      case .completed where isUndone:
-        throw WarrenError(
-          .failedPrecondition,
-          "the update of \(name) was rolled back; \(rollout.message); it is at revision \(rollout.toRevision) again"
-            + (wayBack.map { "; return the rest of the stack with '\($0)'" } ?? ""))
-      case .completed, .staged: return service
-      case .promoted where reasons.isEmpty: return service
-      case .paused:
-        tellLastWords(of: service, &printer)
-        if rollout.rebalance {
-          throw WarrenError(
-            .failedPrecondition,
-            "rebalancing \(name) is paused; \(rollout.message); go on with 'warren service resume \(name)'")
-        }
-        let what = rollout.kind == .rollback ? "rollback" : "update"
-        throw WarrenError(
-          .failedPrecondition,
-          "the \(what) of \(name) is paused; \(rollout.message); go on with 'warren service resume \(name)' or back with "
-            + (wayBack.map { "'\($0)'" } ?? "'warren service rollback \(name)'"))
-      default:
-        // No stream tells of a service's rollout, and one takes seconds at least: five looks a second cost less than another watch.
-        try await Task.sleep(for: .milliseconds(200))
-      }
+      if rollout.state == .paused { printLastLines(of: rollout, &printer) }
+      if let failure = outcome.failure { throw WarrenError(.failedPrecondition, failure) }
+      if rollout.isOver || rollout.state == .staged || rollout.state == .promoted && reasons.isEmpty { return service }
+      // No stream reports a rollout, and polling for its few seconds costs less than another watch.
+      try await Task.sleep(for: .milliseconds(200))
     }
   }
 
@@ -118,10 +92,7 @@ struct RolloutWait {
     return held + slow + pulling
   }
 
-  /// What the log of the task that failed last said, as it was kept with the rollout.
-  private func tellLastWords(of service: Warren_V1_Service, _ printer: inout ProgressPrinter) {
-    let rollout = service.rollout
-    let name = rollout.message.split(separator: " ", maxSplits: 1).first ?? ""
-    for line in rollout.lastLines { printer.change("  \(name) | \(line)", matters: true) }
+  private func printLastLines(of rollout: Rollout, _ printer: inout ProgressPrinter) {
+    for line in rollout.lastLines { printer.change("  \(rollout.failedTaskName) | \(line)", matters: true) }
   }
 }

@@ -13,10 +13,6 @@ struct ServiceProgress {
 
   let name: String
   var goal: Goal
-  /// A task counts only when it has ended with success.
-  var waitsForCompletion = false
-  /// How long a task without a check has to run before it counts.
-  var monitor = Duration.zero
   private(set) var tasks: [String: Warren_V1_Task] = [:]
   private(set) var synced = false
   /// Services that have to be up before it gets its first tasks.
@@ -130,8 +126,7 @@ struct ServiceProgress {
   private func isSettled(_ task: Warren_V1_Task, now: Google_Protobuf_Timestamp) -> Bool {
     switch task.status.state {
     case .complete: true
-    case .running where !task.status.isUp || waitsForCompletion: false
-    case .running where !task.status.hasHealth && monitor > .zero: age(of: task, now: now) >= monitor
+    case .running where !task.status.isUp: false
     case .running: task.status.attempt == 0 || age(of: task, now: now) >= .seconds(5)
     default: false
     }

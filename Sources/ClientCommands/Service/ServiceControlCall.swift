@@ -26,9 +26,9 @@ struct ServiceControlCall {
     let services = try await client.call(needing: .commands) {
       try await $0.controlServices(request, options: options.callOptions)
     }.services
-    var verdict = VerdictWait(client: client, options: options, services: services, wayBack: nil)
-    verdict.untilStarted = untilStarted
-    if waits { try await verdict.wait {} }
+    var verdict = VerdictWait(for: services, client, options)
+    verdict.request.untilStarted = untilStarted
+    if waits { try await verdict.wait() }
     return services
   }
 

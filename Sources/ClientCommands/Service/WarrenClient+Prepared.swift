@@ -18,17 +18,16 @@ extension WarrenClient {
   func prepared(_ spec: ServiceSpec, _ options: CallOptions) async throws -> PreparedSpec {
     var nodes: [ClusterNode] = []
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
-    if spec.requiredFeatureLevel > .secrets || hasPaths {
-      nodes = try await allNodes(options).map(ClusterNode.init(wire:))
-    }
-    if spec.requiredFeatureLevel > .secrets { try spec.requiredFeatureLevel.require(ofManagersAmong: nodes) }
-    try await warn(of: [spec], nodes: nodes, options)
+    // Managers without records do not notice that a new volume hides data that a node has under its name.
+    let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
+    if level > .secrets || hasPaths { nodes = try await allNodes(options).map(ClusterNode.init(wire:)) }
+    try level.require(ofManagersAmong: nodes)
+    spec.printWarnings()
     let pinned = try await pinningSecrets(of: spec, options)
     return PreparedSpec(spec: pinned, localNodeID: hasPaths ? nodes.localNode?.rawValue ?? "" : "")
   }
+}
 
-  func warn(of specs: [ServiceSpec], nodes: [ClusterNode], _ options: CallOptions) async throws {
-    if !nodes.managersSupport(.dataRecords) { try await warnOfUnknownVolumes(specs, options) }
-    for spec in specs { for note in spec.notes { Terminal.note("warning: service \(spec.name): \(note)") } }
-  }
+extension ServiceSpec {
+  func printWarnings() { Terminal.warnings(notes.map { "service \(name): \($0)" }) }
 }

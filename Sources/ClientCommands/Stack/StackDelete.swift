@@ -30,16 +30,12 @@ struct StackDelete: AsyncParsableCommand {
   func run() async throws {
     let names = names.isEmpty ? [try lookup.name()] : names
     try await options.withClient { client in
-      do {
-        let operations = try await client.deleteStacks(names, withVolumes: volumes, now: now, options.callOptions)
-        var failure: WarrenError?
-        for operation in operations {
-          failure = try await follow(operation, client) ?? failure
-        }
-        if let failure { throw failure }
-      } catch let error as WarrenError where error.reason == .managersTooOld && !waiting.detach {
-        try await deleteMemberByMember(names, client)
+      let operations = try await client.deleteStacks(names, withVolumes: volumes, now: now, options.callOptions)
+      var failure: WarrenError?
+      for operation in operations {
+        failure = try await follow(operation, client) ?? failure
       }
+      if let failure { throw failure }
     }
   }
 
@@ -53,17 +49,6 @@ struct StackDelete: AsyncParsableCommand {
     operation.printCleanup(isText: isText)
     if operation.failure == nil { try report(operation.subject) }
     return operation.failure?.error
-  }
-
-  private func deleteMemberByMember(_ names: [String], _ client: WarrenClient) async throws {
-    // A wrong name is reported before anything is deleted.
-    var stacks: [StackMembers] = []
-    for name in names { stacks.append(try await StackMembers(name, client, options)) }
-    if let missing = stacks.first(where: \.isEmpty) { throw WarrenError.noStack(missing.name) }
-    for stack in stacks {
-      try await stack.delete(withVolumes: volumes, isText: isText)
-      try report(stack.name)
-    }
   }
 
   private func report(_ name: String, as text: String? = nil) throws {

@@ -22,6 +22,6 @@ struct StackDeployCommand: AsyncParsableCommand {
 
   func run() async throws {
     let set = try compose.reader.readStack(stack.name, from: try stack.sources(compose.reader))
-    try await Deployment(declared: set, deploying: deploying, waiting: waiting, options: options, format: format, prunes: prune).run()
+    try await Deployment.run(deploying.request(for: set, prunes: prune), waits: !waiting.detach, options, format)
   }
 }

@@ -71,9 +71,7 @@ extension WarrenClient {
     for service in services {
       let report = AnonymousVolumeReport(service.spec, tasks: tasks[service.id] ?? [])
       Terminal.notes(report.notes)
-      for warning in report.warnings(about: volumes[service.spec.name] ?? []) {
-        Terminal.note(TextTable.singleLine("warning: \(warning)"))
-      }
+      Terminal.warnings(report.warnings(about: volumes[service.spec.name] ?? []))
     }
   }
 }

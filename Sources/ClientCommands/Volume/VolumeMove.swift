@@ -24,19 +24,14 @@ struct VolumeMove: AsyncParsableCommand {
 
   func run() async throws {
     try await options.withClient { client in
-      var moved: Warren_V1_MoveVolumeProgress
-      do {
-        let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
-        let wait = OperationWait(client: client, timeout: options.timeout)
-        let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
-        for finding in operation.findings where finding.kind != .moved { finding.printNote() }
-        try operation.requireSuccess()
-        moved = Warren_V1_MoveVolumeProgress(operation)
-        if !operation.isFinished {
-          return try format.print(moved, id: name, text: "Move of \(name) to \(moved.nodeID) has begun\n")
-        }
-      } catch let error as WarrenError where error.reason == .managersTooOld {
-        moved = try await client.moveVolume(name, to: to, options.streamOptions)
+      let start = { try await client.startMove(ofVolume: name, to: to, options.callOptions) }
+      let wait = OperationWait(client: client, timeout: options.timeout)
+      let operation = try await waiting.detach ? ClusterOperation(wire: start()) : wait.run(start)
+      for finding in operation.findings where finding.kind != .moved { finding.printNote() }
+      try operation.requireSuccess()
+      let moved = Warren_V1_MoveVolumeProgress(operation)
+      if !operation.isFinished {
+        return try format.print(moved, id: name, text: "Move of \(name) to \(moved.nodeID) has begun\n")
       }
       if !waiting.detach { try await client.awaitUsers(of: moved.names, options) }
       let text = moved.names.map { "✓ Volume moved to \(moved.nodeID): \($0)\n" }.joined()

@@ -18,26 +18,6 @@ extension WarrenClient {
       answer?.printNotes(about: volume)
     }
   }
-
-  /// A new volume would hide data that a node has under the same name, as after the restore of an older backup.
-  /// Managers with `FeatureLevel.dataRecords` find that themselves.
-  func warnOfUnknownVolumes(_ specs: [ServiceSpec], _ options: CallOptions) async throws {
-    var wanted: Set<String> = []
-    for spec in specs where !spec.task.namedVolumes.isEmpty {
-      for slot in 1...max(spec.mode.replicas ?? 1, 1) {
-        wanted.formUnion(spec.task.namedVolumes.map { TaskTemplate(service: "", name: spec.name, slot: slot).expand($0.source) })
-      }
-    }
-    if wanted.isEmpty { return }
-    let new = wanted.subtracting(try await allVolumes(options).volumes.filter(\.hasData_p).map(\.name))
-    if new.isEmpty { return }
-    for volume in try await allVolumes(askNodes: true, options).volumes where volume.unknown && new.contains(volume.name) {
-      Terminal.note(
-        TextTable.singleLine(
-          "warning: volume \(volume.name) starts empty, but node \(volume.nodeID) has earlier data of that name; "
-            + "to use that: warren volume adopt \(volume.id)"))
-    }
-  }
 }
 
 extension Warren_V1_DeleteVolumeResponse {
@@ -53,6 +33,10 @@ extension Warren_V1_DeleteVolumeResponse {
 }
 
 extension Terminal {
+  static func warnings(_ texts: [String]) {
+    for text in texts { note(TextTable.singleLine("warning: \(text)")) }
+  }
+
   static func notes(_ texts: [String]) {
     for text in texts { note(TextTable.singleLine("note: \(text)")) }
   }

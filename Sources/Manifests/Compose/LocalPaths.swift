@@ -30,14 +30,13 @@ package struct LocalPaths {
     /// Of the records of relative paths.
     package var names: Set<String> = []
     package var origins: [ClusterVolume.Origin] = []
-    /// By the names of the deployed services.
+    /// By the names of the deployed services, in lower case.
     package var configTargets: [String: [String]] = [:]
 
     package init() {}
   }
 
-  /// - Parameter records: nil while the managers keep none.
-  package init(_ set: DocumentSet, records: Records? = nil, home: Home? = nil) {
+  package init(_ set: DocumentSet, records: Records = Records(), home: Home? = nil) {
     self.home = home
     self.set = set
     secretNames = Set(set.secrets.map(\.name))
@@ -46,12 +45,11 @@ package struct LocalPaths {
     let written = Set(paths.filter { !$0.mount.readOnly }.map(\.mount.source))
     let aboveWritten = Set(written.flatMap(\.enclosingPaths))
     for var path in paths {
-      if let records { path.homePath = Self.homePath(of: path, in: set, records) }
+      path.homePath = Self.homePath(of: path, in: set, records)
       let enclosing = path.mount.source.enclosingPaths
       // What one service writes, another must see.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
-      let isRecorded = records.map { Self.isRecorded(path, $0) } ?? false
-      if isWritten || isRecorded || !sendAsConfigs(path) { mounted.append(path) }
+      if isWritten || Self.isRecorded(path, records) || !sendAsConfigs(path) { mounted.append(path) }
     }
   }
 
@@ -67,8 +65,8 @@ package struct LocalPaths {
   /// Whether the cluster has data in it, above it or below it, which this machine's files must not hide. Its writer
   /// may be in a profile that is off, or may be gone. What already travels as configs goes on doing so.
   private static func isRecorded(_ path: RelativePath, _ records: Records) -> Bool {
-    let travels = records.configTargets[path.serviceName]?.contains { $0.isWithin(path.mount.target) } == true
-    if travels, path.hasContent { return false }
+    let targets = records.configTargets[path.serviceName.lowercased()] ?? []
+    if targets.contains(where: { $0.isWithin(path.mount.target) }), path.hasContent { return false }
     let own = path.origin
     return path.mount.source.enclosingPaths.contains { records.names.contains(path.origin(of: $0).name) }
       || records.origins.contains { $0.project == own.project && !$0.path.isEmpty && $0.path.overlaps(path: own.path) }

@@ -21,7 +21,6 @@ package struct LocalTree {
 
   package static let mostBytes = FileSync.mostBytes
   package static let mostItems = FileSync.mostFiles
-  package static let limits = "over \(ByteCount.text(Int64(mostBytes))) or \(mostItems) files"
 
   /// None when it does not exist. Sorted.
   package private(set) var items: [Item] = []
@@ -30,7 +29,6 @@ package struct LocalTree {
   package private(set) var problem: Problem?
 
   package var isPartial: Bool { problem != nil }
-  package var isEmpty: Bool { !isPartial && (items.isEmpty || items.count == 1 && items[0].isDirectory) }
 
   /// - Parameter hidden: paths as in `Item`. Such a file is left out, and such a directory is listed without entries.
   package init(_ root: String, hiding hidden: Set<String> = []) {

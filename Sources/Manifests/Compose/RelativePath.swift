@@ -4,7 +4,7 @@ import Foundation
 /// A bind mount of a Compose file whose source is a path on this machine.
 package struct RelativePath {
   /// Its service's index in the set.
-  package var service: Int
+  package let service: Int
   package let serviceName: String
   /// The source is absolute.
   package let mount: Mount
@@ -40,13 +40,6 @@ package struct RelativePath {
 
   package func remark(_ text: String) -> DocumentError {
     DocumentError(place, "\(origin.path) of \(serviceName) \(text)")
-  }
-
-  /// For a first copy that is over the limits.
-  package func tooLarge(for volume: String, directory: String, members: [String]) -> DocumentError {
-    remark(
-      "is too large to send (\(LocalTree.limits)), or cannot be read; run: tar -C '\(directory)' -c "
-        + "\(members.map { "'\($0)'" }.joined(separator: " ")) | warren volume import \(volume) -")
   }
 }
 

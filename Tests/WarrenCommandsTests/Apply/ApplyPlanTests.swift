@@ -1,4 +1,3 @@
-import ArgumentParser
 import ClusterModel
 import NIOConcurrencyHelpers
 import Testing
@@ -16,8 +15,10 @@ import WarrenProto
     return spec
   }
 
-  private func change(to wanted: ServiceSpec, from old: ServiceSpec?) -> ApplyPlan.Change {
-    ApplyPlan.Change(wanted: wanted, old: old.map { ClusterService(id: "s1", spec: $0) })
+  private func planText(to wanted: ServiceSpec, from spec: ServiceSpec?, tasks: [ClusterTask] = []) throws -> String {
+    let old = spec.map { ClusterService(id: "s1", spec: $0) }
+    let new = old.map { RolloutPlan(of: $0, to: wanted, force: false).new } ?? ClusterService(id: "s1", spec: wanted)
+    return try ApplyResult(old: old?.wire, new: new.wire).planText(old: old, tasks: tasks)
   }
 
   private var tasks: [ClusterTask] {
@@ -29,25 +30,24 @@ import WarrenProto
   }
 
   @Test func whatIsNewIsToldWithoutDefaults() throws {
-    let text = try change(
+    let text = try planText(
       to: spec {
         $0.task.container.env = ["A=b"]; $0.startsAfter = ["db"]
       }, from: nil
-    ).description(tasks: [])
+    )
     #expect(text == "web is new:\n  replicated.replicas: 2\n  startsAfter: db\n  task.container.env: A=b\n  task.container.image: web:1\n")
   }
 
   @Test func noTextDisturbsTheTerminal() throws {
-    let text = try change(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec()).description(tasks: [])
+    let text = try planText(to: spec { $0.task.container.env = ["A=\u{1B}[2Jx\ny"] }, from: spec())
     #expect(text.contains("A= [2Jx y\n") && !text.contains("\u{1B}"))
   }
 
   @Test func whatChangesIsToldWithTheTasks() throws {
-    let text = try change(
-      to: spec("WEB") {
+    let text = try planText(
+      to: spec {
         $0.task.container.image = "web:2"; $0.mode = .replicated(replicas: 3)
-      }, from: spec()
-    ).description(tasks: tasks)
+      }, from: spec(), tasks: tasks)
     #expect(
       text.hasPrefix(
         "web changes:\n  replicated.replicas: 2 → 3\n  task.container.image: web:1 → web:2\n  2 tasks would be replaced, 1 at a time, start-first:\n")
@@ -55,68 +55,25 @@ import WarrenProto
     #expect(text.hasSuffix("  1 would be added.\n"))
   }
 
-  @Test func whatIsSoAlreadyIsNothing() throws {
-    #expect(change(to: spec("Web"), from: spec()).isNothing && !change(to: spec { $0.labels = ["a": "b"] }, from: spec()).isNothing)
-    #expect(try change(to: spec(), from: spec()).description(tasks: tasks) == "web stays as it is.\n")
-    var deleting = change(to: spec(), from: spec())
-    deleting.old?.deleting = true
-    #expect(!deleting.isNothing, "it cannot be taken for what was asked for")
+  @Test func anUnchangedServiceIsOneLine() throws {
+    #expect(try planText(to: spec(), from: spec(), tasks: tasks) == "web stays as it is.\n")
   }
 
-  @Test func `The managers' preview decides whether anything changes`() throws {
-    let set = try Documents().stack("services: {a: {image: web}}")
-    let old = ClusterService(id: "s", spec: set.services[0].spec)
-    #expect(ApplyPlan(set, target: DeployTarget()).changesAnything)
-    var plan = ApplyPlan(set, target: DeployTarget(services: ["shop_a": (old, old.wire)]))
-    try plan.setPreview(.with { $0.services = [old.wire] })
-    #expect(!plan.changesAnything)
-    try plan.setPreview(.with { ($0.services, $0.changes) = ([old.wire], ["secret s is updated"]) })
-    #expect(plan.changesAnything)
-  }
-
-  @Test func `A bind mount from an earlier version stays as it is`() throws {
-    let set = try Documents().read(("f.yaml", "services: {a: {image: web, volumes: ['/srv:/srv']}}"))
-    var old = ClusterService(id: "s", spec: set.services[0].spec)
-    old.spec.task.container.mounts[0].createsSource = false
-    let adapted = try DeployTarget(services: ["a": (old, old.wire)]).adapt(set, images: [:], DeployOptions.parse([]))
-    #expect(adapted.set.services[0].spec == old.spec && adapted.warnings.isEmpty)
-    old.spec.task.container.image = "other"
-    let warnings = try DeployTarget(services: ["a": (old, old.wire)]).adapt(set, images: [:], DeployOptions.parse([])).warnings
-    #expect(warnings.first?.contains("warren stack deploy") == true)
-  }
-
-  @Test func theResultIsOneLine() {
-    var service = ClusterService(id: "s1", spec: spec())
-    func line(_ old: ClusterService?, _ wanted: ServiceSpec, isOver: Bool) -> String {
-      ApplyResult(change: ApplyPlan.Change(wanted: wanted, old: old), service: service.wire).line(isOver: isOver)
+  @Test func theResultIsOneLine() throws {
+    let old = ClusterService(id: "s1", spec: spec())
+    var service = old
+    func line(_ old: ClusterService?, isOver: Bool = false) throws -> String {
+      try ApplyResult(old: old?.wire, new: service.wire).line(isOver: isOver)
     }
-    #expect(line(nil, spec(), isOver: false) == "✓ Service created: web" && line(service, spec(), isOver: false) == "✓ Service unchanged: web")
-    let old = service
-    #expect(line(old, spec { $0.labels = ["a": "b"] }, isOver: false) == "✓ Service updated: web")
+    #expect(try line(nil) == "✓ Service created: web")
+    #expect(try line(old) == "✓ Service unchanged: web")
+    service.spec.labels = ["a": "b"]
+    #expect(try line(old) == "✓ Service updated: web")
     service.update(to: spec { $0.task.container.image = "web:2" }.task, at: Timestamp(seconds: 5))
-    #expect(line(old, service.spec, isOver: false) == "Update of web has begun" && line(old, service.spec, isOver: true) == "✓ Service updated: web")
+    #expect(try line(old) == "Update of web has begun")
+    #expect(try line(old, isOver: true) == "✓ Service updated: web")
     // One that goes on from before is waited for, too.
-    #expect(ApplyResult(change: ApplyPlan.Change(wanted: service.spec, old: service), service: service.wire).isRolling)
-  }
-}
-
-extension ApplyPlanTests {
-  @Test func whatIsThereIsNotWaitedFor() {
-    func isThere(_ wanted: ServiceSpec, _ mode: ServiceSpec.Mode, running: UInt32, desired: UInt32) -> Bool {
-      var old = ClusterService(id: "s1", spec: spec())
-      old.spec.mode = mode
-      var answer = old.wire
-      answer.tally = .with { ($0.running, $0.desired) = (running, desired) }
-      var wanted = wanted
-      wanted.mode = mode
-      return ApplyResult(change: ApplyPlan.Change(wanted: wanted, old: old), service: answer).isThere
-    }
-    #expect(isThere(spec(), .replicated(replicas: 2), running: 2, desired: 2))
-    #expect(isThere(spec(), .replicated(replicas: 0), running: 0, desired: 0))
-    #expect(isThere(spec(), .global, running: 3, desired: 3))
-    #expect(!isThere(spec(), .replicated(replicas: 2), running: 1, desired: 2))
-    #expect(!isThere(spec(), .global, running: 0, desired: 0), "no node fits yet")
-    #expect(!isThere(spec { $0.labels = ["a": "b"] }, .replicated(replicas: 2), running: 2, desired: 2), "it has just been changed")
+    #expect(ApplyResult(service: service.wire, effect: .unchanged).isRolling)
   }
 }
 

@@ -28,8 +28,8 @@ import WarrenProto
   private func plan(_ services: [[String]], hasData: Bool = true, useLocal: [String] = []) throws -> ApplyPlan {
     let text = services.enumerated().map { "s\($0): {image: x, volumes: \($1)}" }.joined(separator: ", ")
     let set = try Documents().stack("services: {\(text)}", directory: project)
-    var plan = ApplyPlan(set, target: DeployTarget())
-    plan.add(set.relativePaths, useLocal: useLocal.map { project + $0 })
+    let request = try DeployRequest(documents: set, useLocal: useLocal.map { project + $0 })
+      .wire(set, paths: set.relativePaths, localNode: nil)
     var preview = Warren_V1_ApplyServicesResponse()
     var specs = set.services.map(\.spec)
     for path in set.relativePaths {
@@ -46,8 +46,7 @@ import WarrenProto
       preview.resolvedPaths.append(resolved)
     }
     preview.services = specs.map { spec in .with { $0.spec = spec.wire } }
-    try plan.setPreview(preview)
-    return plan
+    return try ApplyPlan(request, paths: set.relativePaths, preview: preview)
   }
 
   private func copy(_ services: [String]..., hasData: Bool = true, useLocal: [String] = []) throws -> LocalCopy {
@@ -71,14 +70,16 @@ import WarrenProto
     let sync = try LocalSnapshot(copy).sync
     #expect(sync.files.keys.sorted() == ["main", "mod[1]", "src", "src/mod[1]", "src/mod[1]/own"])
     #expect(sync.rules == ["": .merge, "mod[1]": .skip, "env": .skip])
-    let members = try await members(of: try #require(try copy.firstCopy()).importCommand)
+    try copy.checkFirstCopy()
+    let members = try await members(of: copy.importCommand)
     #expect(members == ["./", "./main", "./mod[1]/", "./src/", "./src/mod[1]/", "./src/mod[1]/own"])
   }
 
   @Test func `A path is hidden also below a subpath`() async throws {
     let copy = try copy(["./src:/code", "/code/mod[1]"])
     #expect(try LocalSnapshot(copy).sync.files.keys.sorted() == ["src", "src/mod[1]"])
-    let members = try await members(of: try #require(try copy.firstCopy()).importCommand)
+    try copy.checkFirstCopy()
+    let members = try await members(of: copy.importCommand)
     #expect(members == ["src/./", "src/./mod[1]/"])
   }
 
@@ -101,7 +102,7 @@ import WarrenProto
     #expect(text.hasSuffix("import top - --replace"))
     #expect(try await members(of: text) == ["./", "./env", "./main", "./mod[1]/", "./mod[1]/large", "./src/"])
     let new = try copy([".:/code"], hasData: false)
-    let error = #expect(throws: DocumentError.self) { try new.firstCopy() }
+    let error = #expect(throws: DocumentError.self) { try new.checkFirstCopy() }
     #expect(error?.message.hasSuffix("import top -") == true)
   }
 

@@ -7,7 +7,6 @@ import WarrenProto
 @testable import ClientCommands
 @testable import Manifests
 
-/// With managers that keep records of data.
 @Suite struct RelativePathTests {
   /// The stack `shop` with one service, in a project that has `conf/site` and an empty directory `empty`.
   private func withStack(_ mounts: [String], _ body: (DocumentSet, String) throws -> Void) async throws {
@@ -20,20 +19,21 @@ import WarrenProto
     }
   }
 
-  private func plan(_ set: DocumentSet, useLocal: [String] = []) throws -> ApplyPlan {
-    let target = DeployTarget(localNode: "n1")
-    let adapted = try target.adapt(set, images: [:], DeployOptions.parse([]))
-    var plan = ApplyPlan(adapted.set, target: target)
-    plan.add(adapted.paths, useLocal: useLocal)
-    return plan
+  private func plan(
+    _ set: DocumentSet, useLocal: [String] = [], preview: Warren_V1_ApplyServicesResponse = .init()
+  ) throws -> ApplyPlan {
+    let paths = LocalPaths(set)
+    let request = DeployRequest(documents: set, useLocal: useLocal)
+    let wire = try request.wire(paths.set, paths: paths.mounted, localNode: "n1")
+    return try ApplyPlan(wire, paths: paths.mounted, preview: preview)
   }
 
   @Test func `Writable paths stay bind mounts and are described to the managers`() async throws {
     try await withStack(["./conf:/a", "./conf/site:/b:ro", "./empty:/c", "../missing:/d", "/srv:/e"]) {
       set, directory in
       let request = try plan(set, useLocal: ["\(directory)/conf"]).request
-      let mounts = request.changes[0].relativeMounts
-      #expect(request.changes[0].spec == set.services[0].spec.wire && request.localNodeID == "n1")
+      let mounts = request.intent.services[0].relativeMounts
+      #expect(request.intent.services[0].spec == set.services[0].spec.wire && request.localNodeID == "n1")
       #expect(mounts.map(\.origin.path) == ["./conf", "./conf/site", "./empty", "../missing"])
       #expect(mounts.map(\.target) == ["/a", "/b", "/c", "/d"] && Set(mounts.map(\.origin.project)) == ["shop"])
       #expect(mounts.map(\.file) == [false, true, false, false])
@@ -73,7 +73,6 @@ import WarrenProto
 
   @Test func `The first copy has every mount at its subpath`() async throws {
     try await withStack(["./conf:/a", "./conf/site:/b", "./empty:/c"]) { set, directory in
-      var plan = try plan(set)
       var preview = Warren_V1_ApplyServicesResponse()
       preview.resolvedPaths = [("/a", "conf"), ("/b", "conf/site"), ("/c", "empty")].map { target, subpath in
         .with {
@@ -83,12 +82,11 @@ import WarrenProto
           $0.volume.name = "top"
         }
       }
-      try plan.setPreview(preview)
-      let copy = try #require(try LocalCopy.all(in: plan).first?.firstCopy())
-      #expect(copy.volume == "top" && copy.directory == directory && copy.members == ["conf/."])
+      let copy = try #require(LocalCopy.all(in: try plan(set, preview: preview)).first)
+      #expect(copy.volume.name == "top")
+      #expect(copy.tarArguments(writingTo: "-") == ["-C", directory, "-cf", "-", "--", "conf/."])
       for index in preview.resolvedPaths.indices { preview.resolvedPaths[index].volume.path = "/home/x" }
-      try plan.setPreview(preview)
-      #expect(LocalCopy.all(in: plan).isEmpty)
+      #expect(LocalCopy.all(in: try plan(set, preview: preview)).isEmpty)
     }
   }
 
@@ -99,11 +97,11 @@ import WarrenProto
   }
 
   @Test func `A warning that repeats a finding about data is dropped`() throws {
-    var plan = try plan(try Documents().stack("services: {a: {image: x}}"))
+    let set = try Documents().stack("services: {a: {image: x}}")
     var preview = Warren_V1_ApplyServicesResponse()
     preview.findings = [Finding(.dataLeftBehind, ObjectName(.volume, "v"), text: "v stays on n1").wire]
+    preview.findings.append(Finding(.unplaceable, ObjectName(.service, "a"), text: "a cannot be placed").wire)
     preview.warnings = ["v stays on n1", "a cannot be placed"]
-    try plan.setPreview(preview)
-    #expect(plan.otherWarnings == ["a cannot be placed"])
+    #expect(try plan(set, preview: preview).serviceWarnings == ["a cannot be placed"])
   }
 }

@@ -33,16 +33,15 @@ struct ProjectTests {
     #expect(throws: WarrenError.self) { try project().keys(["wbe"]) }
   }
 
-  @Test func `A service is deployed alone as it is with the others, which are no orphans`() throws {
+  @Test func `The request has the whole file, and names the part to deploy`() throws {
     let set = try Documents().stack(text)
-    let scope = try ComposeUp.parse(["--force-recreate", "web"]).scope(in: project())
-    let adapted = try DeployTarget().adapt(set, images: [:], .parse([]), scope: scope)
-    var request = ApplyPlan(adapted.set, target: DeployTarget()).request
-    scope.mark(&request, of: set)
-    #expect(request.changes.map(\.spec) == set.services.prefix(2).map(\.spec.wire))
-    #expect(request.changes.map(\.recreate) == [false, true])
-    #expect(request.secrets.isEmpty && request.volumes.map(\.name) == ["shop_data"])
-    #expect(Set(request.inactiveServices) == ["shop_proxy", "shop_tool"])
+    var deploy = DeployRequest(documents: set)
+    deploy.intent.scope = try ComposeUp.parse(["--force-recreate", "web"]).scope(in: project())
+    let request = try deploy.wire(set, paths: [], localNode: nil)
+    #expect(request.intent.services.map(\.spec) == set.services.map(\.spec.wire))
+    #expect(request.intent.scope.names == ["shop_db", "shop_web"] && request.intent.scope.recreated == ["shop_web"])
+    #expect(request.inactiveServices == ["shop_tool"])
+    #expect(request.changes.isEmpty, "an older manager would deploy them without the scope")
   }
 
   @Test func `The last build wins, also when it returns to an earlier image or its node is down`() {

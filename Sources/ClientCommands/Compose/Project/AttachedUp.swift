@@ -95,14 +95,10 @@ struct AttachedUp: Sendable {
       $0.serviceIds = services.map(\.id)
       $0.since = began
       $0.untilStarted = true
+      $0.watch = Warren_V1_DeployWatch()
     }
-    // Read first, so that the verdict knows of the exit that has paused an update.
-    let paused = try await project.deployed([], client).filter { $0.rollout.state == .paused }
     let verdict = try await client.call { try await $0.checkDeploy(request, options: project.options.callOptions) }
     if let failure = verdict.failures.first { throw WarrenError(.failedPrecondition, failure.text) }
-    for service in paused where verdict.waiting.contains(where: { $0.name.hasPrefix(service.spec.name + ".") }) {
-      throw WarrenError(.failedPrecondition, "the update of \(service.spec.name) is paused; \(service.rollout.message)")
-    }
     return !verdict.waiting.isEmpty
   }
 

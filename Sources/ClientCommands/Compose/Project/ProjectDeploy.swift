@@ -1,4 +1,3 @@
-import ArgumentParser
 import ClusterModel
 import CommandKit
 import Manifests
@@ -9,10 +8,8 @@ import WarrenProto
 struct ProjectDeploy {
   private let project: Project
   private let client: WarrenClient
-  private let nodes: [ClusterNode]
-  private let images: [String: String]
-  private let reportsOrphans: Bool
-  private var deployment: Deployment
+  private let deployment: Deployment
+  private let request: DeployRequest
 
   /// Checks the files, and prepares the images of `keys`.
   /// - Parameters:
@@ -26,111 +23,83 @@ struct ProjectDeploy {
     self.project = project
     self.client = client
     var declared = try files.declared()
-    for index in declared.services.indices {
-      let count = replicas[project.key(declared.services[index].spec.name)]
-      try Self.adjust(&declared.services[index], replicas: count)
-      if project.key(declared.services[index].spec.name) == runsOnce {
-        declared.services[index].spec.task.restart.condition = .none
+    for (index, spec) in declared.services.map(\.spec).enumerated() {
+      if project.key(spec.name) == runsOnce { declared.services[index].spec.task.restart.condition = .none }
+      guard let count = replicas[project.key(spec.name)] else { continue }
+      if spec.mode == .global {
+        throw WarrenError(.invalidArgument, "service \(spec.name) is global; leave it out of --scale")
       }
+      declared.services[index].spec.mode = .replicated(replicas: count)
     }
-    var deploying = try DeployOptions.parse([])
-    deploying.dryRun = isDryRun
-    deploying.build = !preparing.noBuild
-    deploying.ignoreUnsupported = preparing.ignoreUnsupported
-    deploying.useLocal = preparing.useLocal
-    deployment = try Deployment(
-      declared: declared, deploying: deploying, waiting: .parse([]), options: project.options, format: .parse([]))
-    try deployment.check()
-    let source = try await ProjectImages(declared, in: project, client)
-    nodes = source.nodes
-    images = try await source.prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: isDryRun)
-    reportsOrphans = try !files.isOn("COMPOSE_IGNORE_ORPHANS")
-    deployment.prunes = try preparing.removeOrphans || files.isOn("COMPOSE_REMOVE_ORPHANS")
-  }
-
-  private static func adjust(_ service: inout DeclaredService, replicas: Int?) throws(WarrenError) {
+    var request = DeployRequest(
+      documents: declared, isDryRun: isDryRun, ignoresUnsupported: preparing.ignoreUnsupported,
+      useLocal: preparing.useLocal)
+    request.prunes = try preparing.removeOrphans || files.isOn("COMPOSE_REMOVE_ORPHANS")
+    request.reportsOrphans = try !files.isOn("COMPOSE_IGNORE_ORPHANS")
+    request.intent.builds = !preparing.noBuild
+    request.intent.startExited = true
     // Only a pull moves a tag, so that `down` and `up` do not upgrade a database.
-    if service.statedPullPolicy == nil { service.spec.task.container.options.pullPolicy = .missing }
-    guard let replicas else { return }
-    if service.spec.mode == .global {
-      throw WarrenError(.invalidArgument, "service \(service.spec.name) is global; leave it out of --scale")
-    }
-    service.spec.mode = .replicated(replicas: replicas)
+    request.intent.pullMissing = true
+    try request.check()
+    deployment = try await Deployment(client, project.options)
+    request.images = try await ProjectImages(declared, in: project, client)
+      .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: isDryRun)
+    self.request = request
   }
 
-  func show(_ scope: DeployScope) async throws { try await withPlan(scope) { try await deployment.show($0, client) } }
+  func show(_ scope: Warren_V1_DeployScope) async throws { try await deployment.show(plan(scope), isText: true) }
 
   /// Sends the files that a service needs, and returns the request that would deploy it.
   /// - Parameter mounts: of `run --volume`, which may name any volume of the file.
   func request(for key: String, mounts: [String]) async throws -> Warren_V1_ApplyServicesRequest {
-    var single = self
-    single.deployment.prunes = false
-    var scope = DeployScope(names: [project.serviceName(key)], reportsOrphans: false)
-    scope.extraVolumes = Set(mounts.map { "\(project.name)_\($0.prefix { $0 != ":" })" })
-    return try await single.withPlan(scope) { plan in
-      if !plan.findings.contains(where: { $0.kind == .missingExternal }) {
-        try await LocalFileSender(client: client, options: project.options).send(plan)
-      }
-      Terminal.notes(
-        plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map {
-          "what the run writes to \($0.target) goes to volume \($0.volume.name), not to this machine"
-        })
-      return plan.commit
-    }
+    var single = request
+    single.prunes = false
+    single.reportsOrphans = false
+    single.intent.scope.names = [project.serviceName(key)]
+    single.intent.scope.extraVolumes = mounts.map { "\(project.name)_\($0.prefix { $0 != ":" })" }
+    let plan = try await deployment.plan(single)
+    try await LocalFileSender(client: client, options: project.options).send(plan)
+    Terminal.notes(
+      plan.preview.resolvedPaths.filter(\.volume.path.isEmpty).map {
+        "what the run writes to \($0.target) goes to volume \($0.volume.name), not to this machine"
+      })
+    return plan.commit
   }
 
-  func commit(_ scope: DeployScope) async throws -> Deployment.Committed {
-    try await withPlan(scope) { plan in
-      let committed = try await deployment.commit(plan, client)
-      // Compose also starts the containers that have exited. The tasks of a new revision run anyway.
-      let kept = zip(plan.changes, committed.results).filter { $0.old?.revision == $1.service.revision }
-        .filter { change, _ in scope.keepsTemplates || change.old?.waitsToStart == false }
-      if scope.starts, !kept.isEmpty {
-        try await ServiceControlCall(client: client, options: project.options, waits: false)
-          .run(.start, on: kept.map { $1.service.id })
-      }
-      for change in plan.preview.changes { Terminal.note(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
-      for (change, result) in zip(plan.changes, committed.results) {
-        let isStarted = scope.starts && result.wasNothing && change.old?.control.isStopped == true
-        Terminal.note(isStarted ? "✓ Service started: \(change.wanted.name)" : result.line(isOver: false))
-        result.service.assignedPortLines.forEach(Terminal.note)
-      }
-      return committed
+  func commit(_ scope: Warren_V1_DeployScope) async throws -> Warren_V1_ApplyServicesResponse {
+    let response = try await deployment.commit(plan(scope))
+    for change in response.changes { Terminal.note(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
+    for result in response.results {
+      let name = result.service.spec.name
+      Terminal.note(result.effect == .started ? "✓ Service started: \(name)" : result.line(isOver: false))
+      result.service.assignedPortLines.forEach(Terminal.note)
     }
+    return response
   }
 
-  func wait(for committed: Deployment.Committed, untilHealthy: Bool) async throws {
+  func wait(for response: Warren_V1_ApplyServicesResponse, untilHealthy: Bool) async throws {
     var report = DeployReport(client: client, options: project.waitOptions, waits: true, isText: false)
     report.untilStarted = !untilHealthy
-    if committed.response.previousDeploy != 0 { report.wayBack = "warren stack rollback \(project.name)" }
-    do {
-      try await report.finish(
-        committed.results, findings: committed.findings, operation: committed.response.operationID)
-    } catch let code as ExitCode { throw ExitCode(ComposeCommandLine.exitCode(for: code.rawValue)) }
-    for result in committed.results where result.isRolling {
-      let service = try await client.service(result.service.id, project.options.callOptions)
-      Terminal.note(result.followed(by: service).line(isOver: true))
-    }
+    report.notesRollouts = true
+    if response.previousDeploy != 0 { report.wayBack = "warren stack rollback \(project.name)" }
+    try await report.finish(response.results, findings: .init(wire: response.findings), operation: response.operationID)
   }
 
   /// Waits until the dependencies of a service are healthy or have completed, as its `depends_on` asks.
   func waitForConditions(of key: String, among dependencies: [Warren_V1_Service]) async throws {
-    let specs = deployment.declared.services.map(\.spec)
+    let specs = request.documents.services.map(\.spec)
     guard let spec = specs.first(where: { $0.name == project.serviceName(key) }) else { return }
     let names = Set(spec.startsAfter).subtracting(spec.startsAfterStart)
     let awaited = dependencies.filter { names.contains($0.spec.name) }
     if awaited.isEmpty { return }
-    let jobs = Set(spec.startsAfterCompletion)
-    let wait = ApplyWait(client: client, timeout: project.options.convergenceTimeout, jobs: jobs)
-    try await VerdictWait(client: client, options: project.options, services: awaited, wayBack: nil).wait {
-      try await wait.wait(for: awaited.map { ApplyResult(old: nil, new: $0) }) { _ in }
-    }
+    var wait = VerdictWait(for: awaited, client, project.options)
+    wait.request.watch.jobs = spec.startsAfterCompletion
+    try await wait.wait()
   }
 
-  private func withPlan<Value>(_ scope: DeployScope, _ body: (ApplyPlan) async throws -> Value) async throws -> Value {
-    var deployment = deployment
-    deployment.scope = scope
-    if !reportsOrphans { deployment.scope?.reportsOrphans = false }
-    return try await deployment.withPlan(nodes: nodes, images: images, client, body)
+  private func plan(_ scope: Warren_V1_DeployScope) async throws -> ApplyPlan {
+    var request = request
+    request.intent.scope = scope
+    return try await deployment.plan(request)
   }
 }

@@ -1,0 +1,111 @@
+import ClusterModel
+import CommandKit
+import Manifests
+import WarrenAPI
+import WarrenProto
+
+/// What `apply`, `stack deploy` and `compose up` ask of the leader.
+struct DeployRequest {
+  var documents: DocumentSet
+  var isDryRun = false
+  var ignoresUnsupported = false
+  /// The relative paths for which this machine's files win, as the user wrote them.
+  var useLocal: [String] = []
+  var prunes = false
+  var reportsOrphans = true
+  /// The images that were built, by service.
+  var images: [String: String] = [:]
+  /// Without the services.
+  var intent = Warren_V1_DeployIntent()
+
+  private func source(named text: String) throws(WarrenError) -> String {
+    if let source = documents.source(named: text) { return source }
+    let paths = Set(documents.relativePaths.map(\.origin.path)).sorted()
+    throw WarrenError(
+      .invalidArgument,
+      "--use-local \(text.quoted) is not a relative path that the file mounts; nothing was changed; "
+        + (paths.isEmpty ? "it mounts none, so leave the option out" : "use one of \(paths.joined(separator: ", "))"))
+  }
+
+  /// Reports what can be found without a cluster.
+  /// - Throws: `invalidArgument` when something would be lost.
+  func check() throws {
+    _ = try useLocal.map(source(named:))
+    Self.print(documents.notes, as: "note: ")
+    Self.print(documents.warnings, as: "warning: ")
+    Self.print(documents.unsupported, as: ignoresUnsupported ? "warning: left out: " : "")
+    let count = Set(documents.unsupported).count
+    if count == 0 || ignoresUnsupported { return }
+    throw WarrenError(
+      .invalidArgument,
+      "\(count == 1 ? "one thing has" : "\(count) things have") no counterpart in Warren; nothing was changed; "
+        + "leave \(count == 1 ? "it" : "them") out, or apply the rest with --ignore-unsupported")
+  }
+
+  static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
+    for finding in Set(findings).sorted() { Terminal.note(TextTable.singleLine(prefix + finding.description)) }
+  }
+
+  /// - Parameters:
+  ///   - set: the documents, with the files that travel as configs.
+  ///   - paths: the other relative paths.
+  func wire(_ set: DocumentSet, paths: [RelativePath], localNode: NodeID?) throws -> Warren_V1_ApplyServicesRequest {
+    var request = Self.resources(of: set)
+    request.stack = set.stack ?? ""
+    if prunes { request.pruneStack = request.stack }
+    request.inactiveServices = set.disabledServices
+    request.localNodeID = localNode?.rawValue ?? ""
+    request.intent = intent
+    request.intent.services = set.services.map { service in
+      .with {
+        $0.spec = service.spec.wire
+        $0.position = service.position
+        $0.fromCompose = service.isFromCompose
+        $0.statesPullPolicy = service.statedPullPolicy != nil
+        $0.buildRepository = service.build?.repository ?? ""
+        $0.builtImage = images[service.spec.name] ?? ""
+      }
+    }
+    let forced = try useLocal.map(source(named:))
+    for path in paths {
+      request.intent.services[path.service].relativeMounts.append(
+        .with {
+          $0.target = path.mount.target
+          $0.origin = path.origin.wire
+          $0.file = path.isFile
+          $0.hasContent_p = path.hasContent
+          $0.useLocal = forced.contains(where: path.mount.source.isWithin)
+        })
+    }
+    return request
+  }
+
+  private static func resources(of set: DocumentSet) -> Warren_V1_ApplyServicesRequest {
+    var request = Warren_V1_ApplyServicesRequest()
+    request.explicitVolumeNames = set.explicitVolumeNames
+    request.networks = set.networks.map(\.wire)
+    request.volumes = set.volumes.map { volume in
+      .with {
+        $0.name = volume.name
+        $0.labels = volume.labels
+        $0.options = volume.options.values
+      }
+    }
+    request.secrets = set.secrets.map { secret in
+      .with {
+        $0.kind = secret.kind.wire
+        $0.name = secret.name
+        $0.labels = secret.labels
+        $0.data = .init(secret.data)
+      }
+    }
+    let kinds: [ExternalObject.Kind: Warren_V1_ObjectKind] = [.network: .network, .volume: .volume, .config: .config]
+    request.externals = set.externals.map { external in
+      .with {
+        $0.kind = kinds[external.kind] ?? .secret
+        $0.name = external.name
+      }
+    }
+    return request
+  }
+}
