@@ -117,6 +117,21 @@ is_refused_for_old_managers() {
   equal "$status" 1 && equal "$(grep -ow 'm[1-3]' "$log/refusal" | sort -u | xargs)" "${expected[*]}"
 }
 
+echo 'services: {app: {image: "web:demo", scale: 0}}' >"$MACHINE/idle.yaml"
+
+# applies_file CLI
+applies_file() { "$1" h1 apply -f - <<<'{"name": "idle", "image": "web:demo", "replicas": 0}'; }
+
+# check_deploys_need_new_managers LABEL
+check_deploys_need_new_managers() {
+  local refused=(eventually 10 is_refused_for_old_managers new_cli h1) file=$MACHINE/idle.yaml
+  check "$1: the new CLI refuses apply, naming the old managers" "${refused[@]}" apply -f "$file"
+  check "$1: and stack deploy" "${refused[@]}" stack deploy -c "$file" idle
+  check "$1: and compose up" "${refused[@]}" compose -f "$file" -p idle up -d
+  check "$1: nothing was stored" holds 'all(.spec.name | endswith("app") | not)' new_cli h1 service list
+  check "$1: the old CLI deploys" applies_file old_cli
+}
+
 join_h6=(manager join --leader h1:8080 --node-id m6 --manager-only --node-down 2m)
 
 check_old_managers_are_refused() {
@@ -167,6 +182,7 @@ section "a new worker with old managers"
 upgrade_worker w4
 check "it runs a new task" runs_new_task old_cli h1 w4
 check "the new CLI works against an old daemon" runs_new_task new_cli h1 w4
+check_deploys_need_new_managers "old managers"
 with_old_managers
 
 section "the managers, the leader last"
@@ -179,6 +195,7 @@ for host in "${followers[@]}"; do
   with_mixed_managers "old leader"
 done
 require "an upgraded manager leads" move_leadership_to "${followers[@]}"
+check_deploys_need_new_managers "new leader"
 with_mixed_managers "new leader"
 check "no container was restarted" eventually 30 nothing_restarted
 require "$last is upgraded" upgrade "$last"
@@ -186,6 +203,8 @@ require "$last is upgraded" upgrade "$last"
 section "an old worker with new managers"
 check "it runs a new task" runs_new_task new_cli h1 w5
 check "the old CLI works against a new daemon" runs_new_task old_cli h1 w4
+check "the new CLI deploys" eventually 10 applies_file new_cli
+check "and so does the old one" applies_file old_cli
 with_old_worker
 if $raises_feature_level; then check_old_managers_are_refused; else check_old_managers_are_admitted; fi
 check "no old node is a manager" \

@@ -47,7 +47,7 @@ check "a cluster of 0.2.0 begins" starts h1 cluster init --node-id h1 --manager-
 token=$(api cluster join-token worker -q)
 check "a worker joins" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
 c h2 images import "$MACHINE/web.tar" >/dev/null
-check "a stack with a password" deploy clear-one 1
+WARREN=$released check "a stack with a password" deploy clear-one 1
 check "mounts it" mounted_with clear-one
 check "0.2.0 has it in a backup" backup_has clear-one
 check "in the journal" journal_has clear-one

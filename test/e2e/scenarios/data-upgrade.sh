@@ -26,6 +26,7 @@ declare -A before=([h2]=$(runs h2) [h3]=$(runs h3))
 
 echo "  -- the upgrade"
 WARREN=$current
+check "the new client names the manager to upgrade" refuses 1 'upgrade h1' deploy laptop:copy copy
 for host in h1 h2 h3; do
   ends TERM $host
   check "$host is upgraded" starts $host start

@@ -33,6 +33,11 @@ meanwhile loop refuses 1 'loop_app.1 | no password' deploy loop 'command: sh -c 
 IMAGE=web:none meanwhile image refuses 1 'cannot start' deploy image 'restart: always'
 meanwhile check refuses 1 'cannot run' deploy check 'healthcheck: {test: "curl x || exit 1", interval: 1s, retries: 1}'
 check "a database deploys" deploy db "$db"
+changes_life_cycle() {
+  deploy db "$db, deploy: {labels: [a=b]}" --dry-run -o json |
+    jq -e 'any(.findings[]; .kind == "FINDING_KIND_LIFE_CYCLE_CHANGED")'
+}
+check "the plan says that a label changes its life cycle" changes_life_cycle
 on h1 busybox httpd -p 8001 -h "$log"
 check "a port that a program of the host has fails a deploy" refuses 1 8001 deploy port 'ports: ["8001:80"]'
 nowhere='deploy: {placement: {constraints: [node.labels.zone==a]}}'

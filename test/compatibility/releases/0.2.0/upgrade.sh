@@ -66,14 +66,15 @@ END
 # check_stacks LABEL CLI HOST
 check_stacks() { check "$1: $2 deploys, moves, prunes and deletes through $3" manages_stack "$2" "$3"; }
 
-# check_history_is_refused LABEL
-check_history_is_refused() {
+# check_operations_are_refused LABEL
+check_operations_are_refused() {
   local host verb
   for host in "${managers[@]}"; do
-    for verb in history rollback; do
+    for verb in history rollback delete; do
       check "$1: stack $verb is refused through $host, naming the old managers" \
         eventually 10 is_refused_for_old_managers new_cli "$host" stack "$verb" shop
     done
+    check "$1: so is a move" eventually 10 is_refused_for_old_managers new_cli "$host" volume move shop_data --to w4
   done
 }
 
@@ -84,9 +85,8 @@ before_upgrade() {
 
 with_old_managers() {
   check_stacks "old managers" old_cli h1
-  check_stacks "old managers" new_cli h1
-  check "the new CLI finds the stack unchanged" shop_is_unchanged new_cli
-  check_history_is_refused "old managers"
+  check "the new CLI reads the stack" holds 'length == 2' new_cli h1 stack services shop
+  check_operations_are_refused "old managers"
 }
 
 with_mixed_managers() {
@@ -95,9 +95,8 @@ with_mixed_managers() {
     if is_upgraded "$host"; then new=$host; else old=$host; fi
   done
   check_stacks "$1" old_cli "$new"
-  check_stacks "$1" new_cli "$new"
-  check_stacks "$1" new_cli "$old"
-  check_history_is_refused "$1"
+  check_stacks "$1" old_cli "$old"
+  check_operations_are_refused "$1"
 }
 
 with_old_worker() {

@@ -3,7 +3,7 @@
 # The switchovers at the end of upgrade.sh fail for each damaged file that was not repaired.
 
 has_standbys=true
-# No command needs the next level.
+# A deploy needs the next level on every manager, but stores nothing that 0.3.0 cannot read.
 raises_feature_level=false
 
 # damage FILE: changes its first byte, and keeps its inode, size and mtime.
@@ -28,6 +28,13 @@ before_upgrade() {
 
 with_old_managers() { :; }
 with_mixed_managers() { check "$1: copies go on between the old and the new worker" for_both copies_again; }
-with_old_worker() { check "copies go on between the old and the new worker" for_both copies_again; }
+with_old_worker() {
+  local cli
+  check "copies go on between the old and the new worker" for_both copies_again
+  for cli in old_cli new_cli old_cli; do
+    check "$cli runs compose up" "$cli" h1 compose -f "$MACHINE/idle.yaml" -p idle up -d
+  done
+  check "both CLIs store the same template" holds '.revision == "1"' new_cli h1 service inspect idle_app
+}
 with_new_workers() { :; }
 after_upgrade() { :; }
