@@ -38,7 +38,7 @@ extension ManagerAPI {
       if let availability { try node.change(to: availability, deadline: deadline, byItself: own != nil) }
       // A drain that is still moving volumes would otherwise drain the node later.
       let drain = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue)
-      if let drain, availability == .active, own == nil { try transaction.cancel(drain) }
+      if let drain, availability == .active, own == nil { try Operations.cancel(drain, in: &transaction) }
       for key in request.removedLabels { node.labels[key] = nil }
       node.labels.merge(request.labels) { $1 }
       try LabelRules.validate(node.labels, of: "node")

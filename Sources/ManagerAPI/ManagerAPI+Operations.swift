@@ -15,9 +15,10 @@ extension ManagerAPI {
       throw WarrenError(.invalidArgument, "\(request.names.count) stacks are named; name from 1 to \(most) at a time")
     }
     let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
+      let disposal: ClusterVolume.Disposal = request.now ? .delete : .trash
       var seen: Set<String> = []
       return try request.names.filter { seen.insert($0).inserted }.map {
-        try transaction.startDeletion(ofStack: $0, withVolumes: request.volumes, skipsTrash: request.now)
+        try StackOperations.startDeletion(of: $0, volumes: request.volumes ? disposal : nil, in: &transaction)
       }
     }
     return .with { $0.operations = operations }
@@ -29,7 +30,7 @@ extension ManagerAPI {
     let operations = try await start("StartVolumeMove", requestID: request.requestID) { transaction in
       let volume = try transaction.view.findVolume(request.id)
       let node = request.nodeID.isEmpty ? nil : try transaction.view.findNode(request.nodeID)
-      return [try transaction.startMove(of: volume, to: node)]
+      return [try VolumeMoves.startMove(of: volume, to: node, in: &transaction)]
     }
     return .with { $0.operation = operations.first ?? .init() }
   }
@@ -39,7 +40,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_StartDrainResponse {
     let grace = try Self.drainGrace(request.hasDrainGrace ? Duration(wire: request.drainGrace) : nil)
     let operations = try await start("StartDrain", requestID: request.requestID) { transaction in
-      [try transaction.startDrain(of: try transaction.view.findNode(request.nodeID), grace: grace)]
+      [try VolumeMoves.startDrain(of: try transaction.view.findNode(request.nodeID), grace: grace, in: &transaction)]
     }
     return .with { $0.operation = operations.first ?? .init() }
   }
@@ -66,7 +67,7 @@ extension ManagerAPI {
   package func cancelOperation(
     request: Warren_V1_CancelOperationRequest, context: ServerContext
   ) async throws -> Warren_V1_CancelOperationResponse {
-    try await store.update { try $0.cancel(try $0.view.findOperation(request.id)) }
+    try await store.update { try Operations.cancel(try $0.view.findOperation(request.id), in: &$0) }
     return try .with { $0.operation = answer(try store.view.findOperation(request.id)) }
   }
 

@@ -6,6 +6,8 @@ struct FailoverRunner {
   let context: OperationContext
   let id: OperationID
   let request: FailoverRequest
+  /// Returns once the primary of a group with a promotion has no lease, and can get none.
+  let revoke: @Sendable (StandbyGroup) async throws -> Void
 
   private var store: ClusterStore { context.store }
 
@@ -18,6 +20,23 @@ struct FailoverRunner {
     if request.isSwitchover { return try await switchOver() }
     if try store.view.findOperation(id.rawValue).copies.isEmpty { try await fence() }
     try await promote()
+  }
+
+  /// Lets the primary have its lease again, after a failover that did not switch.
+  static func withdrawPromotion(of operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws {
+    guard operation.isPromotion else { return }
+    for var group in transaction.view.standbyGroups where group.promotion?.operation == operation.id {
+      group.promotion = nil
+      try transaction.put(group)
+    }
+    // They may be the only copy that is left, so they are never deleted.
+    operation.findings += operation.copies.map { copy in
+      let text =
+        "node \(copy.node) may have the standby of \(copy.volume) as an unknown volume; "
+        + "to use that: warren volume adopt \(copy.dataID)"
+      return Finding(.dataLeft, ObjectName(.volume, copy.volume), on: copy.node, text: text)
+    }
+    operation.copies = []
   }
 
   private func switchOver() async throws {
@@ -73,10 +92,10 @@ struct FailoverRunner {
     let reading = try await context.readReplica(of: group)
     try await context.update { transaction in
       let plan = try FailoverPlan(request, in: transaction.view)
-      let dataTime = try plan.dataTime(of: reading, accepted: request)
+      var fenced = request
+      fenced.dataTime = try plan.dataTime(of: reading, accepted: request)
       try transaction.advance(id) { operation in
-        operation.step = .copying
-        operation.failover?.dataTime = dataTime
+        operation.work = .failOver(fenced, .copying)
         operation.copies = plan.volumes.map {
           DataLocation(node: plan.target, dataID: VolumeID.random().rawValue, volume: $0.name)
         }
@@ -110,7 +129,7 @@ struct FailoverRunner {
     }
     report("waiting until the lease of node \(group.primary) has ended")
     do {
-      try await withCancellation(when: { await firstObstacle() }) { try await context.revokeLeases(group) }
+      try await withCancellation(when: { await firstObstacle() }) { try await revoke(group) }
     } catch {
       // The next attempt's plan tells whether this is final.
       throw WarrenError(.unavailable, "the lease of node \(group.primary) was not revoked", cause: error)

@@ -60,7 +60,7 @@ extension StoreTransaction {
 
   /// - Returns: the deletion of its stack; nil when there is none.
   package mutating func disableIngress() throws -> OperationID? {
-    if view.ingressProxy != nil { return try startDeletion(ofStack: IngressProxy.stack, withVolumes: false) }
+    if view.ingressProxy != nil { return try StackOperations.startDeletion(of: IngressProxy.stack, in: &self) }
     try setIngress(nil)
     return view.unfinishedOperation(.deleteStack, of: IngressProxy.stack)?.id
   }

@@ -105,8 +105,9 @@ package final class LeaderDuties: Service {
       await dispatcher.sessionAge(of: $0)
     }
     let context = OperationContext(
-      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity,
-      backups: RestoreSources(sealer: sealer), sealer: sealer, revokeLeases: leases.revoke)
+      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity, sealer: sealer)
+    let performer = OperationDispatch(
+      context: context, backups: RestoreSources(sealer: sealer), revokeLeases: leases.revoke)
     let failovers = FailoverLoop(
       context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, loops: loops)
     let standbys = StandbyLoops(
@@ -137,7 +138,7 @@ package final class LeaderDuties: Service {
           return .done
         }
         async let upkeep: Void = DataUpkeep(context: context, loops: loops).run()
-        await OperationRunner(context: context, loops: loops).run()
+        await OperationRunner(context: context, performer: performer, loops: loops).run()
         await upkeep
       }
     }

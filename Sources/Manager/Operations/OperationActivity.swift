@@ -1,6 +1,21 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
+/// How far the copy of a volume is.
+package struct CopyProgress: Sendable, Equatable {
+  /// For people: `copying pgdata`.
+  package var step: String
+  package var doneBytes: Int64 = 0
+  /// An estimate; 0 when it is not known.
+  package var totalBytes: Int64 = 0
+
+  package init(_ step: String, done: Int64 = 0, of total: Int64 = 0) {
+    self.step = step
+    doneBytes = done
+    totalBytes = total
+  }
+}
+
 /// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
 package final class OperationActivity: Sendable {
   /// A client's claim on the stop of a volume's users.

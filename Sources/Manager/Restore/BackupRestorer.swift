@@ -8,6 +8,7 @@ struct BackupRestorer {
   let context: OperationContext
   let id: OperationID
   let request: RestoreRequest
+  let sources: RestoreSources
 
   private var store: ClusterStore { context.store }
 
@@ -18,7 +19,7 @@ struct BackupRestorer {
     // An earlier attempt's copies may fill the disk.
     try await context.collectGarbage(of: id)
     report("reading the snapshots")
-    let listing = try await context.backups.list(for: request, in: store.view)
+    let listing = try await sources.list(for: request, in: store.view)
     try await carryOut(try RestorePlan(request, from: listing, in: store.view), from: listing)
   }
 
@@ -71,7 +72,7 @@ struct BackupRestorer {
           if item.record.hostPath == nil {
             operation.copies.append(location)
           } else {
-            operation.stagedPaths.append(location)
+            operation.changeRestoredPaths { $0.staged.append(location) }
           }
         }
       }
@@ -88,7 +89,7 @@ struct BackupRestorer {
     var volume = VolumeCopy(item.record)
     volume.dataID = location.dataID
     volume.path = item.record.hostPath ?? ""
-    var fetch = SnapshotFetch(item.snapshot, from: try context.backups.access(destination), into: volume)
+    var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
     // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
     fetch.requiresEmptyPath = request.scope == .lost
     if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }

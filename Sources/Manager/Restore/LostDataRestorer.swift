@@ -26,7 +26,7 @@ struct LostDataRestorer {
       let group = DataGraph(view).sameNode(as: [first]).records.filter { remaining.contains($0.id) }
       let findings = try await restore(group, from: listing)
       try await context.update { transaction in
-        try transaction.abandonAttempt(of: id)
+        try Operations.abandonAttempt(of: id, in: &transaction)
         try transaction.advance(id) {
           $0.attempts = 0
           $0.findings += findings
@@ -74,7 +74,7 @@ struct LostDataRestorer {
     restorer.report("reading the snapshots")
     while true {
       do {
-        return try await context.backups.list(for: restorer.request, in: view)
+        return try await restorer.sources.list(for: restorer.request, in: view)
       } catch let error as WarrenError where error.code != .notFound {
         restorer.report("trying again: \(error.message)")
         try await context.clock.sleep(for: Self.retryDelay)

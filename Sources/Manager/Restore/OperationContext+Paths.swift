@@ -6,14 +6,16 @@ extension OperationContext {
   ///
   /// The attempt must have been abandoned, which voids a switch that is still in flight.
   func settlePaths(of id: OperationID) async throws {
-    while let operation = store.view.operation(id),
-      let location = operation.stagedPaths.first ?? operation.switchedPaths.first
+    while case .restoreBackup(_, let paths, _) = store.view.operation(id)?.work,
+      let location = paths.staged.first ?? paths.switched.first
     {
-      let text = try await settle(location, operation.stagedPaths.isEmpty ? .finish : .undo, for: id)
+      let text = try await settle(location, paths.staged.isEmpty ? .finish : .undo, for: id)
       try await update { transaction in
         guard var operation = transaction.view.operation(id) else { return }
-        operation.stagedPaths.removeAll { $0 == location }
-        operation.switchedPaths.removeAll { $0 == location }
+        operation.changeRestoredPaths { paths in
+          paths.staged.removeAll { $0 == location }
+          paths.switched.removeAll { $0 == location }
+        }
         if !text.isEmpty {
           operation.findings.append(Finding(.kept, ObjectName(.volume, location.volume), on: location.node, text: text))
         }

@@ -170,9 +170,3 @@ package struct RestorePlan: Sendable {
     return texts.map { record.finding(.dataLeftBehind, $0) }
   }
 }
-
-extension StoreView {
-  func isReady(_ id: NodeID?) -> Bool {
-    id.flatMap(node).map { $0.state == .ready && $0.roles.contains(.worker) } == true
-  }
-}

@@ -123,11 +123,6 @@ extension BackupSnapshot {
 }
 
 extension StoreView {
-  /// The operation that `cluster restore --from` has started.
-  var firstRestoreOfLostData: ClusterOperation? {
-    operations.first { $0.restore?.scope == .lost && $0.meta.createdAt == cluster?.restoration?.at }
-  }
-
   /// False for a snapshot of another cluster, of a restored twin, or of a machine that this cluster has given up.
   func hasMade(_ snapshot: BackupSnapshot) -> Bool {
     guard let cluster, snapshot.cluster == cluster.id else { return false }

@@ -6,8 +6,9 @@ import Orchestration
 extension StoreTransaction {
   /// - Parameter plan: nil for lost data, which is planned service by service.
   package mutating func startRestore(_ request: RestoreRequest, plan: RestorePlan?) throws -> OperationID {
-    var operation = ClusterOperation(restoring: request)
-    operation.restore?.choices = plan?.choices ?? [:]
+    var confirmed = request
+    confirmed.choices = plan?.choices ?? [:]
+    var operation = ClusterOperation(restoring: confirmed)
     operation.volumes = plan?.items.map(\.record.name) ?? []
     for running in view.operations where running.kind == .restoreBackup && !running.isFinished {
       let isSameSubject = running.subject == operation.subject
@@ -18,7 +19,7 @@ extension StoreTransaction {
         "the \(running.title) is under way; nothing was changed; "
           + "wait for it, or stop it with 'warren operation cancel \(running.id)'")
     }
-    return try start(operation)
+    return try Operations.start(operation, in: &self)
   }
 
   /// Locks the data, and stops all tasks that see it.
@@ -68,8 +69,7 @@ extension StoreTransaction {
       operation.attempts = 0
       operation.copies = []
       operation.garbage += replaced
-      operation.switchedPaths += operation.stagedPaths
-      operation.stagedPaths = []
+      operation.changeRestoredPaths { $0 = .init(switched: $0.switched + $0.staged) }
       operation.findings += plan.findings.filter(\.isChange)
       guard operation.restore?.scope == .stack, !plan.dumped.isEmpty else { return }
       let message =
@@ -156,8 +156,13 @@ extension StoreView {
 
 extension ClusterOperation {
   init(restoring request: RestoreRequest) {
-    self.init(id: .random(), kind: .restoreBackup, subject: request.subject)
-    restore = request
+    self.init(id: .random(), .restoreBackup(request), subject: request.subject)
+  }
+
+  mutating func changeRestoredPaths(_ change: (inout RestoredPaths) -> Void) {
+    guard case .restoreBackup(let request, var paths, let step) = work else { return }
+    change(&paths)
+    work = .restoreBackup(request, paths, step)
   }
 }
 

@@ -269,12 +269,11 @@ package struct Deploy: Sendable {
       else { continue }
       outcome.findings.append(volume.keptFinding)
     }
-    var operation = ClusterOperation(id: .random(), kind: .pruneStack, subject: stack.name)
-    operation.services = services.map(\.id)
-    operation.pruned = undeclared.filter { $0.kind != .volume }
-    if operation.services.isEmpty, operation.pruned.isEmpty { return }
-    try transaction.start(operation)
-    outcome.operation = operation.id
-    outcome.findings += operation.pruned.map { Finding(.pruned, $0, text: "\($0) is deleted once no task uses it") }
+    let pruned = undeclared.filter { $0.kind != .volume }
+    if services.isEmpty, pruned.isEmpty { return }
+    let operation = ClusterOperation(
+      id: .random(), .pruneStack(services: services.map(\.id), resources: pruned), subject: stack.name)
+    outcome.operation = try Operations.start(operation, in: &transaction)
+    outcome.findings += pruned.map { Finding(.pruned, $0, text: "\($0) is deleted once no task uses it") }
   }
 }

@@ -34,22 +34,21 @@ struct StackCleanup {
   }
 
   private func advance(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Progress {
-    let isDeletion = operation.kind == .deleteStack
-    if isDeletion, try markServices(of: &operation, in: &transaction) { return .advanced }
+    if try markServices(of: &operation, in: &transaction) { return .advanced }
     if operation.services.contains(where: { transaction.view.service($0) != nil }) {
       operation.step = .stopping
       return .waitsForStore
     }
-    if isDeletion { try transaction.syncStack(operation.subject) }
+    if operation.kind == .deleteStack { try transaction.syncStack(operation.subject) }
     // Only members are ever deleted: one may have become external since the operation began.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
-    let resources = ordered.filter { isDeletion || operation.pruned.contains($0) }
+    let resources = ordered.filter { operation.deletes($0) }
     guard try delete(resources, of: &operation, in: &transaction) else {
       operation.step = .waiting
       return .waitsForStore
     }
-    if isDeletion, let wait = try finishVolumes(among: members, of: &operation, in: &transaction) { return wait }
+    if let wait = try finishVolumes(among: members, of: &operation, in: &transaction) { return wait }
     try transaction.syncStack(operation.subject)
     return .done
   }
@@ -59,11 +58,13 @@ struct StackCleanup {
   private func markServices(
     of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Bool {
+    guard case .deleteStack(var services, let volumes, let stage) = operation.work else { return false }
     let all = transaction.view.services(ofStack: operation.subject)
-    for service in all where !operation.services.contains(service.id) {
-      operation.services.append(service.id)
+    for service in all where !services.contains(service.id) {
+      services.append(service.id)
       operation.findings.append(Finding(.deleted, ObjectName(.service, service.spec.name)))
     }
+    operation.work = .deleteStack(services: services, volumes: volumes, stage)
     let unmarked = all.filter { !$0.deleting }
     var budget = TransactionBudget()
     // Waiting services first, because deleting what they wait for would start them.
@@ -123,6 +124,7 @@ struct StackCleanup {
   private func finishVolumes(
     among members: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
   ) throws -> Progress? {
+    guard case .deleteStack(_, let disposal, _) = operation.work else { return nil }
     let view = transaction.view
     let named = members.filter { $0.kind == .volume }.compactMap { view.volume(named: $0.name) }
     let deleted = Set(operation.findings.map(\.object))
@@ -135,7 +137,7 @@ struct StackCleanup {
     let users = view.volumeUsers()
     let unwanted = volumes.filter { volume in
       // As under Compose, the files of a path are the user's, also where a volume holds them.
-      operation.deletesVolumes && !volume.isPath && volume.origin == nil
+      disposal != nil && !volume.isPath && volume.origin == nil
         && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
     }
     if unwanted.contains(where: { $0.transfer != nil || users[$0.id] != nil }) { return .waitsForStore }
@@ -144,17 +146,17 @@ struct StackCleanup {
     for volume in volumes {
       guard unwanted.contains(volume), !unreachable.contains(volume) else {
         var kept = volume.keptFinding
-        if operation.deletesVolumes, let origin = volume.origin, !volume.isPath {
+        if disposal != nil, let origin = volume.origin, !volume.isPath {
           let path = origin.path.isEmpty ? "a relative path" : origin.path
           kept.text += ", because it holds \(path); to delete it: warren volume delete \(volume.name)"
-        } else if operation.deletesVolumes, !volume.isPath, let user = users[volume.id]?.first {
+        } else if disposal != nil, !volume.isPath, let user = users[volume.id]?.first {
           kept.text += ", because service \(user) uses it"
         }
         operation.findings.append(kept)
         continue
       }
       try transaction.discard(volume, now: now())
-      let location = volume.location(toTrash: !operation.skipsTrash && view.supports(.dataRecords), now: now())
+      let location = volume.location(toTrash: disposal == .trash && view.supports(.dataRecords), now: now())
       if let location, volume.hasData || isConnected(location.node) {
         operation.garbage.append(location)
       }
@@ -169,5 +171,18 @@ struct StackCleanup {
             + "repeat the command when the node is back, or use 'warren volume delete --force \(volume.name)'"))
     }
     return nil
+  }
+}
+
+extension ClusterOperation {
+  fileprivate var services: [ServiceID] {
+    switch work {
+    case .deleteStack(let services, _, _), .pruneStack(let services, _, _): services
+    default: []
+    }
+  }
+
+  fileprivate func deletes(_ resource: ObjectName) -> Bool {
+    if case .pruneStack(_, let resources, _) = work { resources.contains(resource) } else { kind == .deleteStack }
   }
 }

@@ -66,13 +66,6 @@ extension StoreTransaction {
     try stop(view.tasksToStop(for: volumes.compactMap { view.volume($0.id) }), now: now)
   }
 
-  mutating func unlockVolumes(where isOver: (ClusterVolume.Transfer) -> Bool) throws {
-    for var volume in view.volumes where volume.transfer.map(isOver) == true {
-      volume.transfer = nil
-      try put(volume)
-    }
-  }
-
   /// Switches a locked volume to the copy that was made under this lock.
   package mutating func switchToCopy(of locked: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp) throws {
     guard let volume = view.volume(locked.id), let transfer = volume.transfer, transfer == locked.transfer else { throw ClusterVolume.lockLost }

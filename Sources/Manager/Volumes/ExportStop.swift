@@ -32,7 +32,13 @@ package struct ExportStop: Sendable {
     let duration = leaseID.isEmpty ? Self.unrenewedLeaseDuration : Self.leaseDuration
     activity.grantLease(lease, on: volume.name, for: duration)
     defer { activity.releaseLease(lease) }
-    let id = try await store.update { try $0.startExport(of: try $0.view.findVolume(volume.id.rawValue)) }
+    let id = try await store.update { transaction in
+      let current = try transaction.view.findVolume(volume.id.rawValue)
+      if let running = transaction.view.unfinishedOperation(.exportVolume, of: current.name) { return running.id }
+      try current.requireUnlocked()
+      let operation = ClusterOperation(id: .random(), .exportVolume(), subject: current.name)
+      return try Operations.start(operation, in: &transaction)
+    }
     defer { if Task.isCancelled, activity.renewLease(lease) { activity.recordExport(id, as: .cancelled) } }
     await awaitOperation(id) { $0.step == .copying }
     try Task.checkCancellation()

@@ -87,7 +87,7 @@ struct MoveTransport {
       let text = "the data passed through the leader, with its users stopped: \(error.message)"
       let finding = Finding(.updated, ObjectName(.volume, plan.volumes.first?.name ?? ""), text: text)
       try await context.update { transaction in
-        try transaction.removeGroups(ofMove: id)
+        try Operations.removeGroups(ofMove: id, in: &transaction)
         try transaction.advance(id) { if !$0.findings.contains(finding) { $0.findings.append(finding) } }
       }
     }
@@ -102,12 +102,5 @@ struct MoveTransport {
     let names = plan.volumes.map(\.name).abridgedList
     error.message = "volume \(names) was not moved to node \(plan.target); \(error.message)"
     return error
-  }
-}
-
-extension StoreTransaction {
-  /// The nodes then delete what is left of the copy.
-  mutating func removeGroups(ofMove id: OperationID) throws {
-    for group in view.standbyGroups where group.move == id { try remove(group) }
   }
 }

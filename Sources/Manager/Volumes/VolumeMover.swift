@@ -8,6 +8,8 @@ import ClusterStore
 struct VolumeMover {
   let context: OperationContext
   let id: OperationID
+  /// Nil lets the leader choose.
+  var requestedNode: NodeID?
 
   /// Each attempt stops the volume's users.
   static let mostAttempts = 5
@@ -22,9 +24,9 @@ struct VolumeMover {
   }
 
   /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
-  func drainNode() async throws {
+  func drainNode(grace: Duration) async throws {
     while true {
-      switch try await context.update({ try $0.advanceDrain(id, now: store.now()) }) {
+      switch try await context.update({ try $0.advanceDrain(id, deadline: store.now() + grace) }) {
       case .drained: return
       case .waitsForLock: try await context.pause()
       case .move(let name): try await moveOrKeep(name)
@@ -41,7 +43,7 @@ struct VolumeMover {
       // A drain that loses a node in the middle of a copy has not done what it was asked.
       if operation.attempts > 0, !nodes.allSatisfy(context.nodes.isConnected) { throw error }
       try await context.update { transaction in
-        try transaction.abandonAttempt(of: id)
+        try Operations.abandonAttempt(of: id, in: &transaction)
         try transaction.advance(id) {
           $0.attempts = 0
           $0.findings.append(Finding(.kept, ObjectName(.volume, name), on: NodeID($0.subject), text: error.message))
@@ -65,7 +67,7 @@ struct VolumeMover {
             + "check the network between its nodes and the leader, then try again")
       }
       do {
-        let plan = try VolumeMovePlan(moving: volume, to: try operation.requestedNode.map(view.findNode), in: view)
+        let plan = try VolumeMovePlan(moving: volume, to: try requestedNode.map(view.findNode), in: view)
         try context.nodes.requireNodes(of: plan)
         return plan
       } catch {
@@ -123,7 +125,7 @@ struct VolumeMover {
       for volume in volumes {
         try transaction.switchToCopy(of: volume, on: target, hasData: copied.contains(volume.id), now: store.now())
       }
-      try transaction.removeGroups(ofMove: id)
+      try Operations.removeGroups(ofMove: id, in: &transaction)
     }
   }
 }
@@ -154,7 +156,7 @@ extension StoreTransaction {
   }
 
   /// Chooses the next volume to move, or drains the node if none is left.
-  fileprivate mutating func advanceDrain(_ id: OperationID, now: Timestamp) throws -> DrainStep {
+  fileprivate mutating func advanceDrain(_ id: OperationID, deadline: Timestamp) throws -> DrainStep {
     let operation = try view.findOperation(id.rawValue)
     var node = try view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
@@ -171,7 +173,7 @@ extension StoreTransaction {
     if isReceiving { return .waitsForLock }
     try advance(id) { $0.step = .cleaningUp }
     node.availability = .drain
-    node.drainDeadline = now + operation.drainGrace
+    node.drainDeadline = deadline
     node.drainedByAdministrator = true
     try put(node)
     return .drained

@@ -3,28 +3,16 @@ package import WarrenProto
 
 extension ClusterOperation {
   package init(wire: Warren_V1_Operation) throws(WarrenError) {
-    let kind = try Kind(wire: wire.kind, default: nil, field: "Operation.kind")
-    self.init(id: OperationID(wire.id), kind: kind, subject: wire.subject)
+    self.init(id: OperationID(wire.id), try Work(wire: wire), subject: wire.subject)
     meta = Meta(wire: wire.meta)
     state = try State(wire: wire.state, default: nil, field: "Operation.state")
-    step = try Step(wire: wire.step, default: nil, field: "Operation.step")
     findings = try wire.findings.map(Finding.init(wire:))
     if !wire.errorCode.isEmpty {
       failure = Failure(WarrenError(WarrenError.Code(rawValue: wire.errorCode) ?? .internalError, wire.error))
     }
-    requestedNode = wire.requestedNodeID.isEmpty ? nil : NodeID(wire.requestedNodeID)
     targetNode = wire.targetNodeID.isEmpty ? nil : NodeID(wire.targetNodeID)
     volumes = wire.volumes
     attempts = Int(wire.attempts)
-    drainGrace = Duration(wire: wire.drainGrace)
-    services = wire.serviceIds.map { ServiceID($0) }
-    pruned = try wire.pruned.map(ObjectName.init(wire:))
-    deletesVolumes = wire.deletesVolumes
-    skipsTrash = wire.skipsTrash
-    if wire.hasRestore { restore = try RestoreRequest(wire: wire.restore) }
-    if wire.hasFailover { failover = FailoverRequest(wire: wire.failover) }
-    stagedPaths = wire.stagedPaths.map(DataLocation.init(wire:))
-    switchedPaths = wire.switchedPaths.map(DataLocation.init(wire:))
     copies = wire.copies.map(DataLocation.init(wire:))
     garbage = wire.garbage.map(DataLocation.init(wire:))
     unknown = UnknownFields(of: wire)
@@ -41,22 +29,58 @@ extension ClusterOperation {
       $0.findings = findings.map(\.wire)
       $0.errorCode = failure?.code.rawValue ?? ""
       $0.error = failure?.message ?? ""
-      $0.requestedNodeID = requestedNode?.rawValue ?? ""
       $0.targetNodeID = targetNode?.rawValue ?? ""
       $0.volumes = volumes
       $0.attempts = UInt32(clamping: attempts)
-      if drainGrace != .zero { $0.drainGrace = drainGrace.wire }
-      $0.serviceIds = services.map(\.rawValue)
-      $0.pruned = pruned.map(\.wire)
-      $0.deletesVolumes = deletesVolumes
-      $0.skipsTrash = skipsTrash
-      if let restore { $0.restore = restore.wire }
-      if let failover { $0.failover = failover.wire }
-      $0.stagedPaths = stagedPaths.map(\.wire)
-      $0.switchedPaths = switchedPaths.map(\.wire)
+      work.write(to: &$0)
       $0.copies = copies.map(\.wire)
       $0.garbage = garbage.map(\.wire)
       $0.restore(unknown)
+    }
+  }
+}
+
+extension ClusterOperation.Work {
+  fileprivate init(wire: Warren_V1_Operation) throws(WarrenError) {
+    func stage<Stage: RawRepresentable<UInt8>>() throws(WarrenError) -> Stage {
+      try Stage(wire: wire.step, default: nil, field: "Operation.step")
+    }
+    let services = wire.serviceIds.map { ServiceID($0) }
+    switch try ClusterOperation.Kind(wire: wire.kind, default: nil, field: "Operation.kind") {
+    case .moveVolume:
+      self = .moveVolume(to: wire.requestedNodeID.isEmpty ? nil : NodeID(wire.requestedNodeID), try stage())
+    case .drainNode: self = .drainNode(grace: Duration(wire: wire.drainGrace), try stage())
+    case .exportVolume: self = .exportVolume(try stage())
+    case .deleteStack:
+      let disposal: ClusterVolume.Disposal = wire.skipsTrash ? .delete : .trash
+      self = .deleteStack(services: services, volumes: wire.deletesVolumes ? disposal : nil, try stage())
+    case .pruneStack:
+      self = try .pruneStack(services: services, resources: wire.pruned.map(ObjectName.init(wire:)), stage())
+    case .restoreBackup:
+      let paths = ClusterOperation.RestoredPaths(
+        staged: wire.stagedPaths.map(DataLocation.init), switched: wire.switchedPaths.map(DataLocation.init))
+      self = try .restoreBackup(RestoreRequest(wire: wire.restore), paths, stage())
+    case .failOver: self = .failOver(FailoverRequest(wire: wire.failover), try stage())
+    }
+  }
+
+  fileprivate func write(to wire: inout Warren_V1_Operation) {
+    switch self {
+    case .moveVolume(let node, _): wire.requestedNodeID = node?.rawValue ?? ""
+    case .drainNode(let grace, _): if grace != .zero { wire.drainGrace = grace.wire }
+    case .exportVolume: break
+    case .deleteStack(let services, let volumes, _):
+      wire.serviceIds = services.map(\.rawValue)
+      wire.deletesVolumes = volumes != nil
+      wire.skipsTrash = volumes == .delete
+    case .pruneStack(let services, let resources, _):
+      wire.serviceIds = services.map(\.rawValue)
+      wire.pruned = resources.map(\.wire)
+    case .restoreBackup(let request, let paths, _):
+      wire.restore = request.wire
+      wire.stagedPaths = paths.staged.map(\.wire)
+      wire.switchedPaths = paths.switched.map(\.wire)
+    case .failOver(let request, _): wire.failover = request.wire
     }
   }
 }

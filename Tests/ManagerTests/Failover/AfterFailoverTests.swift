@@ -34,8 +34,8 @@ import Testing
         target.disk.make(ModelDisk.directory(of: data.dataID) + directory.dropFirst(old.count), marker: marker)
       }
     }
-    var operation = ClusterOperation(id: cluster.newID(), kind: .failOver, subject: "data")
-    operation.failover = FailoverRequest(group: "g", epoch: group.epoch, dataTime: cluster.now)
+    let request = FailoverRequest(group: "g", epoch: group.epoch, dataTime: cluster.now)
+    let operation = ClusterOperation(id: cluster.newID(), .failOver(request), subject: "data")
     group = try #require(cluster.view.standbyGroups["g"])
     group.promotion = .init(operation: operation.id)
     let change = FailoverSwitch(id: operation.id, group: group, target: target.id, promoted: promoted, now: cluster.now)

@@ -140,7 +140,7 @@ import Testing
   }
 
   @Test mutating func oldOperationsAreForgotten() throws {
-    for _ in 0..<StoreTransaction.mostFinishedOperations + 5 { try fixture.delete() }
-    #expect(view.operations.count == StoreTransaction.mostFinishedOperations + 1)
+    for _ in 0..<Operations.mostFinished + 5 { try fixture.delete() }
+    #expect(view.operations.count == Operations.mostFinished + 1)
   }
 }

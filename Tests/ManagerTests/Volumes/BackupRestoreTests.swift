@@ -233,7 +233,9 @@ extension VolumeFixture {
       fixture.disks.change { $0.held = "install" }
       let id = try await fixture.restore(RestoreRequest(.volume, name: "./files"))
       try await fixture.leading { try await fixture.disks.awaitHeldCall() }
-      if isCancelled { try await fixture.store.update { try $0.cancel(try $0.view.findOperation(id)) } }
+      if isCancelled {
+        try await fixture.store.update { try Operations.cancel(try $0.view.findOperation(id), in: &$0) }
+      }
       fixture.disks.change { $0.held = "undo" }
       try await fixture.leading {
         try await fixture.disks.awaitHeldCall()

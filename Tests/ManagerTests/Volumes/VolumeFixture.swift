@@ -22,8 +22,8 @@ struct VolumeFixture: Sendable {
   var loops: LoopContext { LoopContext(store: store, term: 1, clock: clock, logger: APIFixture.logger) }
   var context: OperationContext {
     OperationContext(
-      store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock, backups: disks.backups,
-      sealer: SecretSealer { SealingKeyring() }, revokeLeases: { _ in try await disks.begin("revoke", on: "n2") })
+      store: store, term: 1, nodes: disks.copier, activity: activity, clock: clock,
+      sealer: SecretSealer { SealingKeyring() })
   }
 
   static func run(_ body: @Sendable (VolumeFixture) async throws -> Void) async throws {
@@ -53,7 +53,10 @@ struct VolumeFixture: Sendable {
   @discardableResult
   func leading<Result>(_ body: () async throws -> Result) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { await OperationRunner(context: context, loops: loops).run() }
+      let performer = OperationDispatch(context: context, backups: disks.backups) { _ in
+        try await disks.begin("revoke", on: "n2")
+      }
+      group.addTask { await OperationRunner(context: context, performer: performer, loops: loops).run() }
       defer { group.cancelAll() }
       return try await body()
     }

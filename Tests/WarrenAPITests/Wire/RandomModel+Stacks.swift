@@ -77,29 +77,36 @@ extension RandomModel {
     return value
   }
 
+  mutating func work() -> ClusterOperation.Work {
+    let services = texts().map { ServiceID($0) }
+    switch pick(Self.operationKinds) {
+    case .moveVolume: return .moveVolume(to: pick([nil, "n1"]))
+    case .drainNode: return .drainNode(grace: duration())
+    case .exportVolume: return .exportVolume()
+    case .deleteStack: return .deleteStack(services: services, volumes: pick([nil, .trash, .delete]))
+    case .pruneStack: return .pruneStack(services: services, resources: list { $0.objectName() })
+    case .restoreBackup:
+      let staged = list { $0.dataLocation() }
+      return .restoreBackup(restoreRequest(), .init(staged: staged, switched: list { $0.dataLocation() }))
+    case .failOver:
+      var request = FailoverRequest(group: text(), epoch: uint64())
+      request.dataTime = pick([nil, .epoch, Timestamp(seconds: 7)])
+      request.isAutomatic = bool()
+      request.emptyVolumes = texts()
+      return .failOver(request)
+    }
+  }
+
   mutating func operation() -> ClusterOperation {
-    var value = ClusterOperation(id: OperationID(text()), kind: pick(Self.operationKinds), subject: text())
+    var value = ClusterOperation(id: OperationID(text()), work(), subject: text())
     value.meta = meta()
     value.state = pick(Self.operationStates)
     value.step = pick(Self.operationSteps)
     value.findings = list { $0.finding() }
     value.failure = optional { .init(WarrenError($0.pick(WarrenError.Code.allCases), $0.text())) }
-    value.requestedNode = pick([nil, "n1"])
     value.targetNode = pick([nil, "n2"])
     value.volumes = texts()
     value.attempts = count()
-    value.drainGrace = duration()
-    value.services = texts().map { ServiceID($0) }
-    value.pruned = list { $0.objectName() }
-    value.deletesVolumes = bool()
-    value.skipsTrash = bool()
-    value.restore = optional { $0.restoreRequest() }
-    value.failover = optional { FailoverRequest(group: $0.text(), epoch: $0.uint64()) }
-    value.failover?.dataTime = pick([nil, .epoch, Timestamp(seconds: 7)])
-    value.failover?.isAutomatic = bool()
-    value.failover?.emptyVolumes = texts()
-    value.stagedPaths = list { $0.dataLocation() }
-    value.switchedPaths = list { $0.dataLocation() }
     value.copies = list { $0.dataLocation() }
     value.garbage = list { $0.dataLocation() }
     value.unknown = unknown()

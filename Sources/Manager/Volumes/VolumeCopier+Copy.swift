@@ -1,37 +1,8 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
 
-/// How far the copy of a volume is.
-package struct CopyProgress: Sendable, Equatable {
-  /// For people: `copying pgdata`.
-  package var step: String
-  package var doneBytes: Int64 = 0
-  /// An estimate; 0 when it is not known.
-  package var totalBytes: Int64 = 0
-
-  package init(_ step: String, done: Int64 = 0, of total: Int64 = 0) {
-    self.step = step
-    doneBytes = done
-    totalBytes = total
-  }
-}
-
-/// Copies and deletes the directories of volumes on nodes. The data passes through this manager, a piece at a time.
-package struct VolumeCopier: Sendable {
-  package typealias Report = @Sendable (CopyProgress) async throws -> Void
-
-  private let reach: @Sendable (NodeID) -> (any VolumeOperations)?
-
-  /// - Parameter reach: nil for a node that has no session with this manager.
-  package init(reach: @escaping @Sendable (NodeID) -> (any VolumeOperations)?) { self.reach = reach }
-
-  func isConnected(_ node: NodeID) -> Bool { reach(node) != nil }
-
-  package func operations(on node: NodeID, for volume: String) throws(WarrenError) -> any VolumeOperations {
-    if let operations = reach(node) { return operations }
-    throw .unreachable(node, neededBy: volume)
-  }
-
+/// The data passes through this manager, a piece at a time.
+extension VolumeCopier {
   /// Nothing should be stopped for a move that cannot succeed.
   package func requireNodes(of plan: VolumeMovePlan) throws(WarrenError) {
     for volume in plan.volumes {
@@ -71,12 +42,5 @@ package struct VolumeCopier: Sendable {
     }
     await source.copySyncBase(of: volume.dataID, to: target, as: new)
     return true
-  }
-}
-
-extension WarrenError {
-  static func unreachable(_ node: NodeID, neededBy volume: String) -> WarrenError {
-    WarrenError(
-      .failedPrecondition, "node \(node) cannot be reached, and volume \(volume) needs it; try again when it is back")
   }
 }

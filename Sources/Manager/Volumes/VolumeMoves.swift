@@ -1,0 +1,42 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Starts moves and drains. Starting one that is under way returns that one.
+package enum VolumeMoves {
+  /// - Parameter node: nil lets the leader choose.
+  /// - Throws: `failedPrecondition` when the move cannot succeed. Nothing has been stopped then.
+  package static func startMove(
+    of volume: ClusterVolume, to node: ClusterNode?, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    let view = transaction.view
+    try FeatureLevel.operations.require(ofManagersAmong: view.nodes)
+    let running = view.operations.first {
+      $0.kind == .moveVolume && !$0.isFinished && ($0.subject == volume.name || $0.volumes.contains(volume.name))
+    }
+    if let running, let target = running.targetNode {
+      if node == nil || node?.id == target { return running.id }
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(volume.name) is being moved to node \(target); nothing was changed; "
+          + "wait for that, or stop it with 'warren operation cancel \(running.id)'")
+    }
+    let plan = try VolumeMovePlan(moving: volume, to: node, in: view)
+    if !plan.volumes.isEmpty, let source = volume.nodeID, view.node(source)?.state != .ready {
+      throw WarrenError.unreachable(source, neededBy: volume.name)
+    }
+    try Operations.requireNone(copying: plan.volumes.map(\.name), in: view)
+    var operation = ClusterOperation(id: .random(), .moveVolume(to: node?.id), subject: volume.name)
+    operation.targetNode = plan.target
+    operation.volumes = plan.volumes.map(\.name)
+    if plan.volumes.isEmpty { operation.state = .succeeded }
+    return try Operations.start(operation, in: &transaction)
+  }
+
+  package static func startDrain(
+    of node: ClusterNode, grace: Duration, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    if let running = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue) { return running.id }
+    let operation = ClusterOperation(id: .random(), .drainNode(grace: grace), subject: node.id.rawValue)
+    return try Operations.start(operation, in: &transaction)
+  }
+}
