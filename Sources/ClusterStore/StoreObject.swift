@@ -266,6 +266,7 @@ extension ClusterOperation: StoreObject {
   package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .operation(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
     switch kind {
+    case .importVolume, .deleteVolume, .undeleteVolume: .verification
     case .failOver: .availability
     case .restoreBackup: .safeguards
     default: .operations
@@ -273,7 +274,12 @@ extension ClusterOperation: StoreObject {
   }
   /// Of two calls that start the same operation at once, one starts over and finds the other's.
   package var uniqueKeys: [String] {
-    isFinished || kind == .pruneStack ? [] : ["\(kind.rawValue)/\(subject)"]
+    switch work {
+    case _ where isFinished: []
+    case .pruneStack, .importVolume, .deleteVolume: []
+    case .undeleteVolume(let request, _): ["\(kind.rawValue)/\(request.copy.dataID)"]
+    default: ["\(kind.rawValue)/\(subject)"]
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Consensus
 package import GRPCCore
 import Manager
 import WarrenAPI
@@ -55,8 +56,10 @@ extension ManagerAPI {
   package func listOperations(
     request: Warren_V1_ListOperationsRequest, context: ServerContext
   ) async throws -> Warren_V1_ListOperationsResponse {
-    let view = try await currentView()
-    let (page, next) = try Pager(request.page).page(view.operations, by: \.id.rawValue) { answer($0) }
+    // A client fails on a kind that it does not know. Those of 0.3.0 send no level.
+    let level = max(FeatureLevel(rawValue: request.featureLevel), .availability)
+    let operations = try await currentView().operations.filter { $0.requiredFeatureLevel <= level }
+    let (page, next) = try Pager(request.page).page(operations, by: \.id.rawValue) { answer($0) }
     return .with {
       $0.operations = page
       $0.nextPageToken = next
@@ -84,6 +87,22 @@ extension ManagerAPI {
     }
     let view = store.view
     return try ids.map { answer(try view.findOperation($0)) }
+  }
+
+  var operationContext: OperationContext {
+    OperationContext(store: store, term: overview().term, nodes: copier, activity: activity)
+  }
+
+  /// For a call that waits for an operation. A leader that is cut off would never see its end.
+  func whileLeading<Result: Sendable>(
+    _ context: ServerContext, _ body: @escaping @Sendable () async throws -> Result
+  ) async throws -> Result {
+    let leadership = log.leadership
+    return try await withCancellation(
+      when: {
+        for await current in log.leadershipChanges() where current != leadership { break }
+        return OperationContext.leaderLost
+      }, { try await context.whileConnected(body) })
   }
 
   private func answer(_ operation: ClusterOperation) -> Warren_V1_Operation {

@@ -7,25 +7,6 @@ import WarrenAPI
 package import WarrenProto
 
 extension ManagerAPI {
-  /// What the nodes have on their disks. A node that did not answer has a note instead.
-  private struct Inventory {
-    var copies: [NodeID: [VolumeCopy]] = [:]
-    var notes: [String] = []
-
-    func unknown(in view: StoreView) -> [Warren_V1_Volume] {
-      let known = Set(view.volumes.map { "\($0.nodeID?.rawValue ?? "")/\($0.dataID)" })
-      return copies.flatMap { node, copies in
-        copies.filter { !known.contains("\(node)/\($0.dataID)") && !view.knows(data: $0.dataID, on: node) }.map { copy in
-          var answer = copy.wire
-          answer.id = view.id(ofDirectory: copy.dataID)
-          answer.nodeID = node.rawValue
-          answer.unknown = true
-          return answer
-        }
-      }
-    }
-  }
-
   package func createVolume(request: Warren_V1_CreateVolumeRequest, context: ServerContext) async throws -> Warren_V1_CreateVolumeResponse {
     var volume = ClusterVolume(id: .random(), name: request.name, driver: request.driver.isEmpty ? "local" : request.driver)
     (volume.labels, volume.options) = (request.labels, VolumeOptions(request.options))
@@ -45,22 +26,37 @@ extension ManagerAPI {
       let unknown = try await unknownVolume(request.name, withSizes: true)
       return .with { $0.volume = unknown }
     }
-    let inventory = await inventory(of: [volume.nodeID.flatMap(view.node)].compactMap(\.self), data: volume.dataID, withSizes: true)
+    let inventory = await VolumeInventory.volumes(
+      on: view.nodes.filter { $0.id == volume.nodeID }, data: volume.dataID, withSizes: true, copier)
     let answer = Self.answer(volume, view.volumeKeepers(), inventory).withLastBackup(in: view)
     return .with { $0.volume = answer.withStandby(among: standbys) }
   }
 
   package func listVolumes(request: Warren_V1_ListVolumesRequest, context: ServerContext) async throws -> Warren_V1_ListVolumesResponse {
     let view = try await currentView()
-    if request.deleted { return try await listTrash(request, in: view) }
-    let inventory = request.askNodes || request.sizes ? await inventory(of: Array(view.nodes), withSizes: request.sizes) : Inventory()
+    if request.deleted {
+      let trash = await VolumeInventory.trash(in: view, withSizes: request.sizes, copier)
+      return try page(request.page, of: trash.entries.map { answer($0, isUnknown: false) }, notes: trash.notes)
+    }
+    let asked = request.askNodes || request.sizes ? Array(view.nodes) : []
+    let inventory = await VolumeInventory.volumes(on: asked, withSizes: request.sizes, copier)
     let users = view.volumeKeepers()
     let records = view.volumes.filter { request.paths || !$0.isPath }
     let standbys = standbys
     let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view).withStandby(among: standbys) }
-    let all = known + inventory.unknown(in: store.view)
-    let (page, next) = try Pager(request.page).page(all, by: { "\($0.id)/\($0.nodeID)" }, wire: { $0 })
-    return .with { ($0.volumes, $0.nextPageToken, $0.notes) = (page, next, inventory.notes.sorted()) }
+    let unknown = inventory.unknown(in: store.view).map { answer($0, isUnknown: true) }
+    return try page(request.page, of: known + unknown, notes: inventory.notes)
+  }
+
+  private func page(
+    _ wanted: Warren_V1_Page, of volumes: [Warren_V1_Volume], notes: [String]
+  ) throws -> Warren_V1_ListVolumesResponse {
+    let (page, next) = try Pager(wanted).page(volumes, by: { "\($0.id)/\($0.nodeID)" }, wire: { $0 })
+    return .with {
+      $0.volumes = page
+      $0.nextPageToken = next
+      $0.notes = notes
+    }
   }
 
   package func releaseVolume(request: Warren_V1_ReleaseVolumeRequest, context: ServerContext) async throws -> Warren_V1_ReleaseVolumeResponse {
@@ -115,14 +111,12 @@ extension ManagerAPI {
 
   /// - Throws: `failedPrecondition` when it cannot be given a volume.
   static func volumeNode(_ text: String, in view: StoreView) throws -> NodeID {
-    let node = try view.findNode(text)
-    if let obstacle = node.obstacleToVolumes { throw WarrenError(.failedPrecondition, "\(obstacle); nothing was changed; choose another node") }
-    return node.id
+    try view.findNode(text).idForVolumes()
   }
 
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
-    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), Inventory()).withStandby(among: standbys)
+    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), .init()).withStandby(among: standbys)
   }
 
   private var standbys: [VolumeID: Warren_V1_StandbyStatus] {
@@ -139,32 +133,24 @@ extension ManagerAPI {
     }
   }
 
-  /// By its id only: several may have one name.
-  func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
-    let inventory = await inventory(of: Array(store.view.nodes), data: id.asDataID, withSizes: withSizes)
-    let found = inventory.unknown(in: try await currentView())
-    if found.count == 1, let volume = found.first { return volume }
-    throw WarrenError(.notFound, "volume \(id.quoted) does not exist; an unknown volume is named by its id; see: warren volume list")
+  private func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
+    answer(try await VolumeInventory.findUnknown(id, withSizes: withSizes, copier, in: currentView), isUnknown: true)
   }
 
-  private func inventory(of nodes: [ClusterNode], data: String? = nil, withSizes: Bool) async -> Inventory {
-    await withTaskGroup(of: Inventory.self) { group in
-      for node in nodes where node.roles.contains(.worker) && node.description.featureLevel >= .volumes {
-        group.addTask {
-          let operations = try? copier.operations(on: node.id, for: "")
-          let copies = try? await withDeadline(.seconds(withSizes ? 15 : 5)) { try await operations?.listVolumes(data, withSizes: withSizes) }
-          return copies.map { Inventory(copies: [node.id: $0]) } ?? Inventory(notes: ["node \(node.id) did not answer"])
-        }
-      }
-      var all = Inventory()
-      for await part in group { (all.copies, all.notes) = (all.copies.merging(part.copies) { $1 }, all.notes + part.notes) }
-      return all
-    }
+  /// The id of an unknown or deleted directory must not be that of a volume.
+  private func answer(_ entry: VolumeInventory.Entry, isUnknown: Bool) -> Warren_V1_Volume {
+    var answer = entry.copy.wire
+    answer.id = entry.copy.dataID + (store.view.volume(VolumeID(entry.copy.dataID)) == nil ? "" : VolumeCopy.idSuffix)
+    answer.nodeID = entry.node.rawValue
+    answer.unknown = isUnknown
+    return answer
   }
 
-  static func answer(_ volume: ClusterVolume) -> Warren_V1_Volume { answer(volume, [:], Inventory()) }
+  static func answer(_ volume: ClusterVolume) -> Warren_V1_Volume { answer(volume, [:], .init()) }
 
-  private static func answer(_ volume: ClusterVolume, _ users: [VolumeID: [String]], _ inventory: Inventory) -> Warren_V1_Volume {
+  private static func answer(
+    _ volume: ClusterVolume, _ users: [VolumeID: [String]], _ inventory: VolumeInventory
+  ) -> Warren_V1_Volume {
     var answer = volume.wire
     answer.sealedOptions.removeAll()
     (answer.options, answer.bindings, answer.services) = (volume.options.withoutPasswords.values, 0, users[volume.id] ?? [])
@@ -190,17 +176,6 @@ extension Warren_V1_Volume {
     if let time = view.lastBackup(of: VolumeID(id)) { answer.lastBackupAt = time.wire }
     return answer
   }
-}
-
-extension StoreView {
-  /// The id under which an unknown or deleted directory is listed. It must not be that of a volume.
-  func id(ofDirectory dataID: String) -> String {
-    volume(VolumeID(dataID)) == nil ? dataID : dataID + VolumeCopy.idSuffix
-  }
-}
-
-extension String {
-  var asDataID: String { hasSuffix(VolumeCopy.idSuffix) ? String(dropLast(VolumeCopy.idSuffix.count)) : self }
 }
 
 extension ClusterTask {

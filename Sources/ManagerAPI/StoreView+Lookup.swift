@@ -24,12 +24,6 @@ extension StoreView {
     return task
   }
 
-  func findNode(_ text: String) throws(WarrenError) -> ClusterNode {
-    if text.isEmpty { throw WarrenError(.invalidArgument, "no node is named; the id is empty; give a node's id") }
-    if let node = node(NodeID(text)) { return node }
-    throw WarrenError(.notFound, "node \(text.quoted) does not exist; no node has this id; see: warren node list")
-  }
-
   func tally(of service: ClusterService) -> (running: Int, desired: Int) {
     let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
     let desired: Int =

@@ -110,23 +110,6 @@ struct OperationWait {
 }
 
 extension ClusterOperation {
-  /// - Throws: why it failed, or that it was cancelled.
-  func requireSuccess() throws(WarrenError) {
-    if let failure { throw failure.error }
-    if state == .cancelled { throw WarrenError(.cancelled, cancellationText) }
-  }
-
-  fileprivate var cancellationText: String {
-    let result =
-      switch kind {
-      case .moveVolume, .failOver: "the volume stays where it was"
-      case .drainNode: "the node's availability is unchanged, and its remaining volumes stay"
-      case .restoreBackup: restore?.scope == .lost ? "the rest stays missing" : "the data is as it was"
-      case .exportVolume, .deleteStack, .pruneStack: "nothing more is changed"
-      }
-    return "the \(title) was cancelled; \(result)"
-  }
-
   /// Prints what it has deleted, kept and left behind.
   /// - Parameter isText: false keeps standard output free for JSON or ids.
   func printCleanup(isText: Bool) {

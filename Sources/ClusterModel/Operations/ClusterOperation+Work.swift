@@ -12,12 +12,18 @@ extension ClusterOperation {
     case pruneStack(services: [ServiceID], resources: [ObjectName], StackStage = .waiting)
     case restoreBackup(RestoreRequest, RestoredPaths = RestoredPaths(), Step = .waiting)
     case failOver(FailoverRequest, Step = .waiting)
+    /// The archive and its options stay with the client's call, so the next leader can only undo it.
+    case importVolume(Step = .waiting)
+    /// The transaction that starts it removes the record, so it only cleans up.
+    case deleteVolume
+    case undeleteVolume(UndeleteRequest, UndeleteStage = .waiting)
   }
 
   /// The cases of `Work`, by their numbers on the wire.
   package enum Kind: UInt8, Sendable {
     case moveVolume = 1
     case drainNode, exportVolume, deleteStack, pruneStack, restoreBackup, failOver
+    case importVolume, deleteVolume, undeleteVolume
   }
 
   /// The stages of work that stops tasks and copies data. Other work has some of them, under the same numbers.
@@ -32,6 +38,11 @@ extension ClusterOperation {
   package enum StackStage: UInt8, Sendable {
     case waiting = 1
     case stopping
+    case cleaningUp = 4
+  }
+
+  package enum UndeleteStage: UInt8, Sendable {
+    case waiting = 1
     case cleaningUp = 4
   }
 
@@ -56,6 +67,9 @@ extension ClusterOperation {
     case .pruneStack: .pruneStack
     case .restoreBackup: .restoreBackup
     case .failOver: .failOver
+    case .importVolume: .importVolume
+    case .deleteVolume: .deleteVolume
+    case .undeleteVolume: .undeleteVolume
     }
   }
 
@@ -63,10 +77,12 @@ extension ClusterOperation {
   package var step: Step {
     get {
       switch work {
-      case .moveVolume(_, let step), .drainNode(_, let step), .exportVolume(let step),
+      case .moveVolume(_, let step), .drainNode(_, let step), .exportVolume(let step), .importVolume(let step),
         .restoreBackup(_, _, let step), .failOver(_, let step):
         step
       case .deleteStack(_, _, let stage), .pruneStack(_, _, let stage): Step(rawValue: stage.rawValue) ?? .waiting
+      case .deleteVolume: .cleaningUp
+      case .undeleteVolume(_, let stage): Step(rawValue: stage.rawValue) ?? .waiting
       }
     }
     set(step) {
@@ -80,6 +96,10 @@ extension ClusterOperation {
         work = .pruneStack(services: services, resources: resources, StackStage(rawValue: step.rawValue) ?? stage)
       case .restoreBackup(let request, let paths, _): work = .restoreBackup(request, paths, step)
       case .failOver(let request, _): work = .failOver(request, step)
+      case .importVolume: work = .importVolume(step)
+      case .deleteVolume: break
+      case .undeleteVolume(let request, let stage):
+        work = .undeleteVolume(request, UndeleteStage(rawValue: step.rawValue) ?? stage)
       }
     }
   }
@@ -89,4 +109,7 @@ extension ClusterOperation {
 
   /// A failover without the primary. Its copies cannot be made again, so they outlast its attempts.
   package var isPromotion: Bool { failover?.isSwitchover == false }
+
+  /// The call that starts it waits for its end, and answers with its result.
+  package var isAwaited: Bool { [.importVolume, .deleteVolume, .undeleteVolume].contains(kind) }
 }

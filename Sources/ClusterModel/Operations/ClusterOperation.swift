@@ -60,7 +60,28 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case .pruneStack: "prune of stack \(subject)"
     case .restoreBackup: "restore of \(subject)"
     case .failOver: "failover of volume \(subject)"
+    case .importVolume: "import of volume \(subject)"
+    case .deleteVolume: "deletion of volume \(subject)"
+    case .undeleteVolume: "undelete of volume \(subject)"
     }
+  }
+
+  /// - Throws: why it failed, or that it was cancelled.
+  package func requireSuccess() throws(WarrenError) {
+    if let failure { throw failure.error }
+    if state == .cancelled { throw WarrenError(.cancelled, cancellationText) }
+  }
+
+  package var cancellationText: String {
+    let result =
+      switch kind {
+      case .moveVolume, .failOver: "the volume stays where it was"
+      case .drainNode: "the node's availability is unchanged, and its remaining volumes stay"
+      case .restoreBackup: restore?.scope == .lost ? "the rest stays missing" : "the data is as it was"
+      case .importVolume, .undeleteVolume: "the data is as it was"
+      case .exportVolume, .deleteStack, .pruneStack, .deleteVolume: "nothing more is changed"
+      }
+    return "the \(title) was cancelled; \(result)"
   }
 }
 

@@ -13,6 +13,9 @@ struct OperationDispatch: OperationPerformer {
     case .moveVolume(let node, _): try await VolumeMover(context: context, id: id, requestedNode: node).moveVolume()
     case .drainNode(let grace, _): try await VolumeMover(context: context, id: id).drainNode(grace: grace)
     case .exportVolume: try await ExportStop.hold(operation, context)
+    case .importVolume: try await VolumeImporter.perform(operation, context)
+    case .deleteVolume: break
+    case .undeleteVolume(let request, _): try await VolumeUndeleter.perform(request, as: id, context)
     case .deleteStack, .pruneStack: try await StackOperations.run(id, context)
     case .restoreBackup(let request, _, _):
       try await BackupRestorer(context: context, id: id, request: request, sources: backups).run()

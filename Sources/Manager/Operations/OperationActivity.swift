@@ -18,6 +18,9 @@ package struct CopyProgress: Sendable, Equatable {
 
 /// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
 package final class OperationActivity: Sendable {
+  /// The work of an operation that reads from its client's call.
+  typealias Upload = @Sendable (OperationContext) async throws -> Void
+
   /// A client's claim on the stop of a volume's users.
   private struct Lease {
     let volume: String
@@ -27,6 +30,7 @@ package final class OperationActivity: Sendable {
 
   private struct State {
     var progress: [OperationID: CopyProgress] = [:]
+    var uploads: [OperationID: Upload] = [:]
     var leases: [String: Lease] = [:]
     /// How the best of an export's clients has ended.
     var exportResults: [OperationID: ClusterOperation.State] = [:]
@@ -39,6 +43,10 @@ package final class OperationActivity: Sendable {
   package func progress(of id: OperationID) -> CopyProgress? { state.withLockedValue { $0.progress[id] } }
 
   func report(_ progress: CopyProgress?, of id: OperationID) { state.withLockedValue { $0.progress[id] = progress } }
+
+  func offer(_ upload: Upload?, for id: OperationID) { state.withLockedValue { $0.uploads[id] = upload } }
+
+  func takeUpload(for id: OperationID) -> Upload? { state.withLockedValue { $0.uploads.removeValue(forKey: id) } }
 
   func grantLease(_ id: String, on volume: String, for duration: Duration) {
     state.withLockedValue { $0.leases[id] = Lease(volume: volume, duration: duration) }

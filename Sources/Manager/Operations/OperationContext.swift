@@ -1,14 +1,29 @@
-import ClusterModel
-import ClusterStore
+package import ClusterModel
+package import ClusterStore
 
-/// What an operation works with during one leadership.
-struct OperationContext: Sendable {
+/// What an operation, and the call that starts it, work with during one leadership.
+package struct OperationContext: Sendable {
   let store: ClusterStore
   let term: UInt64
   let nodes: VolumeCopier
   let activity: OperationActivity
-  var clock: any Clock<Duration> = .continuous
-  var sealer = SecretSealer.unavailable
+  let clock: any Clock<Duration>
+  let sealer: SecretSealer
+
+  package init(
+    store: ClusterStore, term: UInt64, nodes: VolumeCopier, activity: OperationActivity,
+    clock: any Clock<Duration> = .continuous, sealer: SecretSealer = .unavailable
+  ) {
+    self.store = store
+    self.term = term
+    self.nodes = nodes
+    self.activity = activity
+    self.clock = clock
+    self.sealer = sealer
+  }
+
+  package static let leaderLost = WarrenError(
+    .unavailable, "the leader changed; the next one finishes or undoes the command; see: warren operation list")
 
   /// For what no watch reports: sessions of nodes, and readers of exports.
   static let pollInterval = Duration.milliseconds(100)
@@ -16,6 +31,23 @@ struct OperationContext: Sendable {
   /// A deposed leader's writes are refused.
   func update<Result: Sendable>(_ body: (inout StoreTransaction) throws -> Result) async throws -> Result {
     try await store.update(in: term, body)
+  }
+
+  /// Also returns when the task is cancelled, or the store closes.
+  func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
+    _ = await store.until({ $0.changes.contains { $0.kind == .operation } }) { view in
+      view.operation(id).map { $0.isFinished || isReady($0) } ?? true
+    }
+  }
+
+  /// Waits for the operation's end.
+  /// - Throws: unless it has succeeded.
+  func findings(of id: OperationID) async throws -> [Finding] {
+    await wait(for: id)
+    let operation = try store.view.findOperation(id.rawValue)
+    guard operation.isFinished else { throw Self.leaderLost }
+    try operation.requireSuccess()
+    return operation.findings
   }
 
   func pause() async throws { try await clock.sleep(for: Self.pollInterval) }

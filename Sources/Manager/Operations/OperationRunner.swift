@@ -81,9 +81,7 @@ struct OperationRunner: Sendable {
   }
 
   private func cancellation(of id: OperationID) async -> any Error {
-    _ = await context.store.until([.operation]) {
-      $0.operation(id)?.state != .running
-    }
+    await context.wait(for: id) { $0.state != .running }
     return CancellationError()
   }
 }
@@ -91,6 +89,8 @@ struct OperationRunner: Sendable {
 extension ClusterOperation {
   fileprivate func isRetried(after code: WarrenError.Code) -> Bool {
     switch kind {
+    // An archive can be read only once.
+    case .importVolume: false
     // A stack's steps only write to the store, where a full queue or disk passes.
     case .deleteStack, .pruneStack: [.unavailable, .conflict, .resourceExhausted].contains(code)
     default: [.unavailable, .conflict].contains(code)

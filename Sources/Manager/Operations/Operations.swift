@@ -8,7 +8,9 @@ package enum Operations {
 
   @discardableResult
   static func start(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws -> OperationID {
-    let finished = transaction.view.operations.filter(\.isFinished).sorted { $0.meta.version > $1.meta.version }
+    // Counted apart, so that a prune of many volumes does not push out the result of a failover.
+    let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
+      .sorted { $0.meta.version > $1.meta.version }
     // Later restores of lost data read its time limit.
     let kept = transaction.view.firstRestoreOfLostData?.id
     for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }
@@ -115,9 +117,5 @@ extension StoreView {
   /// The operation that `cluster restore --from` has started.
   var firstRestoreOfLostData: ClusterOperation? {
     operations.first { $0.restore?.scope == .lost && $0.meta.createdAt == cluster?.restoration?.at }
-  }
-
-  func isReady(_ id: NodeID?) -> Bool {
-    id.flatMap(node).map { $0.state == .ready && $0.roles.contains(.worker) } == true
   }
 }

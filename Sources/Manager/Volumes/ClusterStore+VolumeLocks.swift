@@ -1,5 +1,5 @@
-package import ClusterModel
-package import ClusterStore
+import ClusterModel
+import ClusterStore
 
 extension ClusterStore {
   /// Runs `body` with the volumes locked and their users stopped. However that ends, they are started again.
@@ -10,7 +10,7 @@ extension ClusterStore {
   ///   - action: for people: `moved to n2`.
   ///   - choose: finds the volumes, in the transaction that locks them.
   ///   - body: gets them as they are once their users have stopped.
-  package func withLockedVolumes(
+  func withLockedVolumes(
     _ action: String, in term: UInt64, choose: @Sendable (inout StoreTransaction) throws -> [ClusterVolume],
     _ body: ([ClusterVolume]) async throws -> Void
   ) async throws {
@@ -67,7 +67,7 @@ extension StoreTransaction {
   }
 
   /// Switches a locked volume to the copy that was made under this lock.
-  package mutating func switchToCopy(of locked: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp) throws {
+  mutating func switchToCopy(of locked: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp) throws {
     guard let volume = view.volume(locked.id), let transfer = volume.transfer, transfer == locked.transfer else { throw ClusterVolume.lockLost }
     try repoint(volume, to: transfer.dataID, on: node, now: now)
     guard var switched = view.volume(locked.id) else { return }

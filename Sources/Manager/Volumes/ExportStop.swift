@@ -1,30 +1,27 @@
-package import ClusterModel
-package import ClusterStore
+import ClusterModel
+import ClusterStore
 
 /// Keeps a volume's users stopped while clients read it.
 ///
 /// The operation owns the stop, and a call only holds a lease on it, which progress renews. So the users start again
 /// even if a call hangs on a client that was cut off.
-package struct ExportStop: Sendable {
+struct ExportStop: Sendable {
   static let action = "exported"
   static let leaseDuration = Duration.seconds(60)
   /// For a client that does not call `RenewExport`. Its progress shows only when some 25 MiB of buffers have drained.
   static let unrenewedLeaseDuration = Duration.seconds(600)
 
-  private let store: ClusterStore
-  private let activity: OperationActivity
+  let context: OperationContext
 
-  package init(store: ClusterStore, activity: OperationActivity) {
-    self.store = store
-    self.activity = activity
-  }
+  private var store: ClusterStore { context.store }
+  private var activity: OperationActivity { context.activity }
 
   /// The call's side. It joins the stop of another export of the same volume, if there is one.
   /// - Parameters:
   ///   - leaseID: chosen by a client that renews the lease; else empty.
   ///   - send: must report each piece that the client has taken.
   /// - Throws: also when the users may have started before `send` was done.
-  package func read(
+  func read(
     _ volume: ClusterVolume, leaseID: String,
     send: (ClusterVolume, @escaping VolumeCopier.Report) async throws -> Void
   ) async throws {
@@ -40,7 +37,7 @@ package struct ExportStop: Sendable {
       return try Operations.start(operation, in: &transaction)
     }
     defer { if Task.isCancelled, activity.renewLease(lease) { activity.recordExport(id, as: .cancelled) } }
-    await awaitOperation(id) { $0.step == .copying }
+    await context.wait(for: id) { $0.step == .copying }
     try Task.checkCancellation()
     try await send(try await stopped(volume, by: id)) { progress in
       guard activity.renewLease(lease) else { throw Self.stalled(volume.name, for: duration) }
@@ -50,13 +47,7 @@ package struct ExportStop: Sendable {
     activity.recordExport(id, as: .succeeded)
     activity.releaseLease(lease)
     // The next command must find the volume unlocked.
-    if !activity.hasLeases(on: volume.name) { await awaitOperation(id) { _ in false } }
-  }
-
-  private func awaitOperation(_ id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool) async {
-    _ = await store.until([.operation]) { view in
-      view.operation(id).map { $0.isFinished || isReady($0) } ?? true
-    }
+    if !activity.hasLeases(on: volume.name) { await context.wait(for: id) }
   }
 
   /// The volume, if a quorum confirms that the operation still has it locked.

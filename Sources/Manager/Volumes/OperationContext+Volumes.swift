@@ -26,20 +26,19 @@ extension OperationContext {
   func collectGarbage(of id: OperationID) async throws {
     while let location = store.view.operation(id)?.garbage.first {
       while isReconnecting(location.node) { try await pause() }
-      // An administrator may have adopted it meanwhile.
-      let isKnown = store.view.knows(data: location.dataID, on: location.node)
+      // An administrator may have adopted it meanwhile. The node itself waits for the tasks that are stopping.
+      let isKnown = store.view.knows(data: location.dataID, on: location.node, countsStoppingTasks: false)
       let result = isKnown ? .gone : await nodes.dispose(of: location, in: store.view)
       try Task.checkCancellation()
       try await update { transaction in
         guard var operation = transaction.view.operation(id) else { return }
         operation.garbage.removeAll { $0 == location }
         let volume = ObjectName(.volume, location.volume)
-        if result == .trashed, operation.kind != .deleteStack {
-          operation.findings.append(Finding(.kept, volume, on: location.node, text: location.note(on: result)))
+        if operation.isAwaited || result == .trashed && operation.kind != .deleteStack {
+          operation.findings += location.findings(on: result)
         } else if result == .trashed, let index = operation.findings.firstIndex(where: { $0.object == volume }) {
           operation.findings[index].text += "; to undo that: warren volume undelete \(location.volume)"
-        }
-        if case .left = result {
+        } else if case .left = result {
           let advice =
             transaction.view.node(location.node) == nil
             ? "it is volumes/\(location.dataID) in that machine's data directory"

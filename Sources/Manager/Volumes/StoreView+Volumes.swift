@@ -82,10 +82,12 @@ extension StoreView {
   }
 
   /// Whether a directory is a volume's, or is about to become one.
-  package func knows(data: String, on node: NodeID) -> Bool {
+  package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
     volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
       || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
-      || tasks(onNode: node).contains { !$0.status.state.isTerminal && $0.uses(data: data) }
+      || tasks(onNode: node).contains {
+        !$0.status.state.isTerminal && $0.uses(data: data) && (countsStoppingTasks || $0.desiredState == .running)
+      }
   }
 
   /// - Throws: `failedPrecondition` when the service's volumes pull one of its slots to two nodes.

@@ -61,6 +61,12 @@ package struct VolumeMovePlan: Sendable {
 }
 
 extension ClusterNode {
+  /// - Throws: `failedPrecondition` when it cannot be given a volume.
+  package func idForVolumes() throws(WarrenError) -> NodeID {
+    guard let obstacle = obstacleToVolumes else { return id }
+    throw WarrenError(.failedPrecondition, "\(obstacle); nothing was changed; choose another node")
+  }
+
   /// Why it cannot be given a volume.
   package var obstacleToVolumes: String? {
     if !roles.contains(.worker) { return "node \(id) runs no containers" }

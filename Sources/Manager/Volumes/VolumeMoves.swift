@@ -39,4 +39,36 @@ package enum VolumeMoves {
     let operation = ClusterOperation(id: .random(), .drainNode(grace: grace), subject: node.id.rawValue)
     return try Operations.start(operation, in: &transaction)
   }
+
+  /// The move of 0.2.0, which ends with its call. It stores no operation, so it works beside managers of that release.
+  package static func moveWithinCall(
+    _ name: String, as plan: VolumeMovePlan, _ context: OperationContext, report: @escaping VolumeCopier.Report
+  ) async throws {
+    let store = context.store
+    let node = plan.target
+    try context.nodes.requireNodes(of: plan)
+    try await report(CopyProgress("stopping"))
+    try await store.withLockedVolumes("moved to node \(node)", in: context.term) {
+      try VolumeMovePlan(moving: $0.view.findVolume(name), to: $0.view.findNode(node.rawValue), in: $0.view).volumes
+    } _: { volumes in
+      var copied: Set<VolumeID> = []
+      do {
+        for volume in volumes where try await context.nodes.copy(volume, to: node, report: report) {
+          copied.insert(volume.id)
+        }
+      } catch {
+        let copies = volumes.compactMap { $0.copyLocation(on: node) }
+        for copy in copies { await VolumeDeletion.dispose(of: copy, context) }
+        throw error
+      }
+      // If this fails it may still have been committed, so both copies are kept. One of them is listed as unknown.
+      try await store.update { [copied] transaction in
+        for volume in volumes {
+          try transaction.switchToCopy(of: volume, on: node, hasData: copied.contains(volume.id), now: store.now())
+        }
+      }
+      for old in volumes.compactMap(\.location) { await VolumeDeletion.dispose(of: old, context) }
+    }
+    try await report(CopyProgress("done"))
+  }
 }

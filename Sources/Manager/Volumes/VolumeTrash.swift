@@ -1,8 +1,8 @@
-package import ClusterModel
-package import ClusterStore
+import ClusterModel
+import ClusterStore
 
 /// What becomes of a directory that no record names any more.
-package enum DisposalResult: Equatable, Sendable {
+enum DisposalResult: Equatable, Sendable {
   case trashed
   /// It is deleted, or never existed.
   case gone
@@ -12,7 +12,7 @@ package enum DisposalResult: Equatable, Sendable {
 
 extension VolumeCopier {
   /// Moves the directory to its node's trash, or deletes it if the location says nothing of the trash.
-  package func dispose(of location: DataLocation, in view: StoreView) async -> DisposalResult {
+  func dispose(of location: DataLocation, in view: StoreView) async -> DisposalResult {
     guard let node = try? operations(on: location.node, for: location.volume) else {
       return .left(reason: "it cannot be reached")
     }
@@ -50,7 +50,7 @@ extension VolumeCopier {
 
 extension ClusterVolume {
   /// Of its directory, for `VolumeCopier.dispose`. A path or a mount has only a note there, which needs no trash.
-  package func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
+  func location(toTrash: Bool, now: Timestamp) -> DataLocation? {
     var location = location
     if toTrash, !isPath, options.isEmpty { location?.trashed = VolumeCopy(self, deletedAt: now) }
     return location
@@ -58,17 +58,21 @@ extension ClusterVolume {
 }
 
 extension DataLocation {
-  /// For people: what has become of it, and the way back. Nil when there is nothing to say.
-  package func note(on result: DisposalResult) -> String? {
+  /// What has become of it, and the way back. Empty when it is gone.
+  func findings(on result: DisposalResult) -> [Finding] {
+    let text: String
     switch result {
-    case .gone: nil
+    case .gone: return []
     case .trashed:
-      "the earlier data of volume \(volume) is in the trash for up to 7 days; "
+      text =
+        "the earlier data of volume \(volume) is in the trash for up to 7 days; "
         + "to get it back: warren volume undelete \(dataID) --replace"
     case .left(let reason):
-      "node \(node) still has the data of volume \(volume), because \(reason); "
+      text =
+        "node \(node) still has the data of volume \(volume), because \(reason); "
         + "it is listed as unknown; to delete it: warren volume delete --now \(dataID)\(VolumeCopy.idSuffix)"
     }
+    return [Finding(result == .trashed ? .kept : .dataLeft, ObjectName(.volume, volume), on: node, text: text)]
   }
 }
 
@@ -76,7 +80,7 @@ extension StoreTransaction {
   /// Makes a directory from the trash a volume again.
   /// - Parameter name: nil for the name that it had. Under another one, an anonymous volume becomes a named one.
   /// - Returns: its record, and those whose data it replaces.
-  package mutating func undelete(
+  mutating func undelete(
     _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp
   ) throws -> (volume: VolumeID, replaced: [ClusterVolume]) {
     var record = ClusterVolume(id: .random(), name: name ?? copy.name)

@@ -65,6 +65,7 @@ extension WarrenClient {
   /// All pages, newest first.
   package func allOperations(_ options: CallOptions) async throws -> [Warren_V1_Operation] {
     var request = Warren_V1_ListOperationsRequest()
+    request.featureLevel = FeatureLevel.current.rawValue
     var operations: [Warren_V1_Operation] = []
     repeat {
       let page = try await call(needing: .operations) { try await $0.listOperations(request, options: options) }

@@ -61,6 +61,14 @@ extension ClusterOperation.Work {
         staged: wire.stagedPaths.map(DataLocation.init), switched: wire.switchedPaths.map(DataLocation.init))
       self = try .restoreBackup(RestoreRequest(wire: wire.restore), paths, stage())
     case .failOver: self = .failOver(FailoverRequest(wire: wire.failover), try stage())
+    case .importVolume: self = .importVolume(try stage())
+    case .deleteVolume: self = .deleteVolume
+    case .undeleteVolume:
+      let stored = wire.undelete
+      var request = UndeleteRequest(
+        VolumeCopy(wire: stored.trashed), on: NodeID(stored.nodeID), newName: stored.newName, replaces: stored.replace)
+      request.replacesEmpty = stored.replacesEmpty
+      self = .undeleteVolume(request, try stage())
     }
   }
 
@@ -68,7 +76,7 @@ extension ClusterOperation.Work {
     switch self {
     case .moveVolume(let node, _): wire.requestedNodeID = node?.rawValue ?? ""
     case .drainNode(let grace, _): if grace != .zero { wire.drainGrace = grace.wire }
-    case .exportVolume: break
+    case .exportVolume, .importVolume, .deleteVolume: break
     case .deleteStack(let services, let volumes, _):
       wire.serviceIds = services.map(\.rawValue)
       wire.deletesVolumes = volumes != nil
@@ -81,6 +89,12 @@ extension ClusterOperation.Work {
       wire.stagedPaths = paths.staged.map(\.wire)
       wire.switchedPaths = paths.switched.map(\.wire)
     case .failOver(let request, _): wire.failover = request.wire
+    case .undeleteVolume(let request, _):
+      wire.undelete.nodeID = request.node.rawValue
+      wire.undelete.trashed = request.copy.wire
+      wire.undelete.newName = request.newName ?? ""
+      wire.undelete.replace = request.replaces
+      wire.undelete.replacesEmpty = request.replacesEmpty
     }
   }
 }

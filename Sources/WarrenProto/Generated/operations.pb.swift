@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Stored work of several steps: moves, drains, restores and failovers.
+/// Stored work of several steps: moves, drains, imports, deletions, restores and failovers.
 
 package import SwiftProtobuf
 
@@ -38,6 +38,11 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
 
   /// needs feature level 10
   case failOver // = 7
+
+  /// These need feature level 11.
+  case importVolume // = 8
+  case deleteVolume // = 9
+  case undeleteVolume // = 10
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -54,6 +59,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case 5: self = .pruneStack
     case 6: self = .restoreBackup
     case 7: self = .failOver
+    case 8: self = .importVolume
+    case 9: self = .deleteVolume
+    case 10: self = .undeleteVolume
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -68,6 +76,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case .pruneStack: return 5
     case .restoreBackup: return 6
     case .failOver: return 7
+    case .importVolume: return 8
+    case .deleteVolume: return 9
+    case .undeleteVolume: return 10
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -82,6 +93,9 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     .pruneStack,
     .restoreBackup,
     .failOver,
+    .importVolume,
+    .deleteVolume,
+    .undeleteVolume,
   ]
 
 }
@@ -371,6 +385,16 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
   /// Clears the value of `failover`. Subsequent reads from it will return its default value.
   package mutating func clearFailover() {_uniqueStorage()._failover = nil}
 
+  /// Of undeletes.
+  package var undelete: Warren_V1_Undelete {
+    get {_storage._undelete ?? Warren_V1_Undelete()}
+    set {_uniqueStorage()._undelete = newValue}
+  }
+  /// Returns true if `undelete` has been explicitly set.
+  package var hasUndelete: Bool {_storage._undelete != nil}
+  /// Clears the value of `undelete`. Subsequent reads from it will return its default value.
+  package mutating func clearUndelete() {_uniqueStorage()._undelete = nil}
+
   /// being written
   package var copies: [Warren_V1_DataLocation] {
     get {_storage._copies}
@@ -436,6 +460,37 @@ package nonisolated struct Warren_V1_Failover: Sendable {
   package init() {}
 
   fileprivate var _dataTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_Undelete: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeID: String = String()
+
+  package var trashed: Warren_V1_Volume {
+    get {_trashed ?? Warren_V1_Volume()}
+    set {_trashed = newValue}
+  }
+  /// Returns true if `trashed` has been explicitly set.
+  package var hasTrashed: Bool {self._trashed != nil}
+  /// Clears the value of `trashed`. Subsequent reads from it will return its default value.
+  package mutating func clearTrashed() {self._trashed = nil}
+
+  /// empty = the name that it had
+  package var newName: String = String()
+
+  package var replace: Bool = false
+
+  /// the volume that has the name now has no files
+  package var replacesEmpty: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _trashed: Warren_V1_Volume? = nil
 }
 
 package nonisolated struct Warren_V1_Restore: Sendable {
@@ -776,6 +831,9 @@ package nonisolated struct Warren_V1_ListOperationsRequest: Sendable {
   /// Clears the value of `page`. Subsequent reads from it will return its default value.
   package mutating func clearPage() {self._page = nil}
 
+  /// of the client; kinds that need a higher one are left out; at least 10 is assumed
+  package var featureLevel: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -835,7 +893,7 @@ package nonisolated struct Warren_V1_CancelOperationResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0\u{1}OPERATION_KIND_IMPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_VOLUME\0\u{1}OPERATION_KIND_UNDELETE_VOLUME\0")
 }
 
 nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
@@ -852,7 +910,7 @@ nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{2}h\u{1}failover\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{1}undelete\0\u{2}g\u{1}failover\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -877,6 +935,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _stagedPaths: [Warren_V1_DataLocation] = []
     var _switchedPaths: [Warren_V1_DataLocation] = []
     var _failover: Warren_V1_Failover? = nil
+    var _undelete: Warren_V1_Undelete? = nil
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -914,6 +973,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _stagedPaths = source._stagedPaths
       _switchedPaths = source._switchedPaths
       _failover = source._failover
+      _undelete = source._undelete
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -963,6 +1023,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._stagedPaths) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._switchedPaths) }()
+        case 27: try { try decoder.decodeSingularMessageField(value: &_storage._undelete) }()
         case 130: try { try decoder.decodeSingularMessageField(value: &_storage._failover) }()
         default: break
         }
@@ -1054,6 +1115,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._switchedPaths.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._switchedPaths, fieldNumber: 26)
       }
+      try { if let v = _storage._undelete {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+      } }()
       try { if let v = _storage._failover {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       } }()
@@ -1088,6 +1152,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._stagedPaths != rhs_storage._stagedPaths {return false}
         if _storage._switchedPaths != rhs_storage._switchedPaths {return false}
         if _storage._failover != rhs_storage._failover {return false}
+        if _storage._undelete != rhs_storage._undelete {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}
@@ -1151,6 +1216,60 @@ nonisolated extension Warren_V1_Failover: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._dataTime != rhs._dataTime {return false}
     if lhs.automatic != rhs.automatic {return false}
     if lhs.emptyVolumes != rhs.emptyVolumes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_Undelete: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Undelete"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}trashed\0\u{3}new_name\0\u{1}replace\0\u{3}replaces_empty\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._trashed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.newName) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.replacesEmpty) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.nodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
+    }
+    try { if let v = self._trashed {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.newName.isEmpty {
+      try visitor.visitSingularStringField(value: self.newName, fieldNumber: 3)
+    }
+    if self.replace != false {
+      try visitor.visitSingularBoolField(value: self.replace, fieldNumber: 4)
+    }
+    if self.replacesEmpty != false {
+      try visitor.visitSingularBoolField(value: self.replacesEmpty, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Undelete, rhs: Warren_V1_Undelete) -> Bool {
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs._trashed != rhs._trashed {return false}
+    if lhs.newName != rhs.newName {return false}
+    if lhs.replace != rhs.replace {return false}
+    if lhs.replacesEmpty != rhs.replacesEmpty {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1693,7 +1812,7 @@ nonisolated extension Warren_V1_GetOperationResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_ListOperationsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListOperationsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}page\0\u{3}feature_level\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1702,6 +1821,7 @@ nonisolated extension Warren_V1_ListOperationsRequest: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._page) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
       default: break
       }
     }
@@ -1715,11 +1835,15 @@ nonisolated extension Warren_V1_ListOperationsRequest: SwiftProtobuf.Message, Sw
     try { if let v = self._page {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if self.featureLevel != 0 {
+      try visitor.visitSingularUInt32Field(value: self.featureLevel, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListOperationsRequest, rhs: Warren_V1_ListOperationsRequest) -> Bool {
     if lhs._page != rhs._page {return false}
+    if lhs.featureLevel != rhs.featureLevel {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -11,6 +11,7 @@ final class InstantLog: ReplicatedLog {
   private let store: ClusterStore
   private let state = NIOLockedValueBox(
     (index: LogIndex(0), gate: [CheckedContinuation<Void, Never>](), isClosed: false, failure: (any Error)?.none, passes: 0))
+  private let watchers = NIOLockedValueBox<[AsyncStream<Leadership>.Continuation]>([])
   private let longest = NIOLockedValueBox(Int.max)
   private let interlude = NIOLockedValueBox<(@Sendable () async throws -> Void)?>(nil)
 
@@ -72,5 +73,15 @@ final class InstantLog: ReplicatedLog {
 
   func readBarrier() async throws -> LogIndex { state.withLockedValue { $0.index } }
   var leadership: Leadership { Leadership(term: 1, isLeader: true) }
-  func leadershipChanges() -> AsyncStream<Leadership> { AsyncStream { $0.yield(leadership) } }
+  func leadershipChanges() -> AsyncStream<Leadership> {
+    AsyncStream { watcher in
+      watcher.yield(leadership)
+      watchers.withLockedValue { $0.append(watcher) }
+    }
+  }
+
+  /// Tells those who watch now that the leadership is over.
+  func announceDeposition() {
+    for watcher in watchers.withLockedValue({ $0 }) { watcher.yield(Leadership(term: 1, isLeader: false)) }
+  }
 }

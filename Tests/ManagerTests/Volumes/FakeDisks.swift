@@ -99,6 +99,7 @@ final class FakeDisks: Sendable {
         let volume = request.volume
         state.directories[node, default: [:]][volume.dataID] = Directory(name: volume.name, content: content)
       }
+      try await begin("imported")
       return []
     }
 
@@ -138,11 +139,13 @@ final class FakeDisks: Sendable {
       }
     }
 
-    func restoreVolume(_ data: String) {
+    func restoreVolume(_ data: String) async throws {
+      try await begin("restore")
       disks.change { state in
         guard let (copy, content) = state.trash[node]?.removeValue(forKey: data) else { return }
         state.directories[node, default: [:]][data] = Directory(name: copy.name, content: content)
       }
+      try await begin("restored")
     }
 
     func listTrash(withSizes: Bool) -> [VolumeCopy] {

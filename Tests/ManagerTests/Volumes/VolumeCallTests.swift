@@ -22,15 +22,16 @@ extension VolumeFixture {
     try await client.deleteVolume(.with { $0.id = id }, force: force, .defaults)
   }
 
-  fileprivate func importArchive(_ name: String, _ content: String, replace: Bool = false, isWhole: Bool = true)
-    async throws
+  @discardableResult
+  func importArchive(_ name: String, _ content: String, replace: Bool = false, isWhole: Bool = true)
+    async throws -> [String]
   {
     var request = Warren_V1_ImportVolumeRequest()
     request.name = name
     request.replace = replace
     request.chunk = Data(content.utf8)
     request.end = isWhole
-    _ = try await client.stream { [request] in try await $0.importVolume { try await $0.write(request) } }
+    return try await client.stream { [request] in try await $0.importVolume { try await $0.write(request) } }.notes
   }
 
   fileprivate func move(to node: String) async throws -> [String] {
@@ -72,7 +73,7 @@ extension VolumeFixture {
   }
 
   @Test func deleteRefusesAVolumeThatIsUsedOrOutOfReach() async throws {
-    try await VolumeFixture.run { fixture in
+    try await VolumeFixture.runLeading { fixture in
       try await fixture.addUser()
       try await fixture.addVolume("near", "a", on: "n2")
       try await fixture.addVolume("far", "b", on: "n3")
@@ -98,7 +99,7 @@ extension VolumeFixture {
   }
 
   @Test func importReplacesDataOnlyWhenAskedAndWhole() async throws {
-    try await VolumeFixture.run { fixture in
+    try await VolumeFixture.runLeading { fixture in
       let unasked = await failure { try await fixture.importArchive("data", "new") }
       #expect(unasked?.code == .alreadyExists)
       let cut = await failure { try await fixture.importArchive("data", "ne", replace: true, isWhole: false) }
@@ -132,7 +133,7 @@ extension VolumeFixture {
 
 @Suite struct VolumeTrashCallTests {
   @Test func theIdOfReplacedDataNeverNamesTheVolume() async throws {
-    try await VolumeFixture.run { fixture in
+    try await VolumeFixture.runLeading { fixture in
       try await fixture.importArchive("data", "new", replace: true)
       let trashed = try #require(try await fixture.client.deletedVolumes(.defaults).volumes.first)
       _ = try await fixture.client.deleteVolume(trashed, now: true, .defaults)
@@ -142,7 +143,7 @@ extension VolumeFixture {
   }
 
   @Test func anUndeleteReplacesOtherDataOnlyOnRequest() async throws {
-    try await VolumeFixture.run { fixture in
+    try await VolumeFixture.runLeading { fixture in
       try await fixture.importArchive("data", "new", replace: true)
       @Sendable func undelete(replace: Bool) async throws {
         var request = Warren_V1_UndeleteVolumeRequest()

@@ -13,6 +13,7 @@ import WarrenProto
 /// The real API over a store in memory, and the workers n1 to n3 with fake disks. Volume `data` holds `rows` on n1.
 struct VolumeFixture: Sendable {
   let store: ClusterStore
+  let log: InstantLog
   let disks: FakeDisks
   let activity: OperationActivity
   let clock = ManualClock()
@@ -30,10 +31,11 @@ struct VolumeFixture: Sendable {
     let directory = try APIFixture.temporaryDirectory()
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let store = ClusterStore(now: { Timestamp(seconds: 1_700_000_000) })
+    let log = InstantLog(store: store)
     let disks = FakeDisks()
     let activity = OperationActivity()
     let api = ManagerAPI(
-      store: store, log: InstantLog(store: store), identity: .init(node: "m1", raftAddress: "m1:7946", version: "1"),
+      store: store, log: log, identity: .init(node: "m1", raftAddress: "m1:7946", version: "1"),
       localNode: nil, activity: activity, copier: disks.copier)
     let path = "\(directory)/warren.sock"
     let server = try APIServer(api: api, socketPath: path, shutdownGrace: .milliseconds(10), logger: APIFixture.logger)
@@ -42,11 +44,15 @@ struct VolumeFixture: Sendable {
       group.addTask { try await server.run() }
       defer { group.cancelAll() }
       try await WarrenClient.connected(to: path) { client in
-        let fixture = VolumeFixture(store: store, disks: disks, activity: activity, client: client)
+        let fixture = VolumeFixture(store: store, log: log, disks: disks, activity: activity, client: client)
         try await fixture.addVolume("data", "rows")
         try await body(fixture)
       }
     }
+  }
+
+  static func runLeading(_ body: @Sendable (VolumeFixture) async throws -> Void) async throws {
+    try await run { fixture in try await fixture.leading { try await body(fixture) } }
   }
 
   /// One leadership: operations are carried out while `body` runs, and are cut off when it returns.

@@ -10,6 +10,7 @@ extension RandomModel {
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,
+    .importVolume, .deleteVolume, .undeleteVolume,
   ]
   static let operationStates: [ClusterOperation.State] = [.running, .cancelling, .succeeded, .failed, .cancelled]
   static let operationSteps: [ClusterOperation.Step] = [.waiting, .stopping, .copying, .cleaningUp]
@@ -94,6 +95,12 @@ extension RandomModel {
       request.isAutomatic = bool()
       request.emptyVolumes = texts()
       return .failOver(request)
+    case .importVolume: return .importVolume()
+    case .deleteVolume: return .deleteVolume
+    case .undeleteVolume:
+      var request = UndeleteRequest(volumeCopy(), on: NodeID(text()), newName: text(), replaces: bool())
+      request.replacesEmpty = bool()
+      return .undeleteVolume(request)
     }
   }
 

@@ -3,7 +3,7 @@
 # The switchovers at the end of upgrade.sh fail for each damaged file that was not repaired.
 
 has_standbys=true
-# A deploy needs the next level on every manager, but stores nothing that 0.3.0 cannot read.
+# Nothing of the next level is stored until the old manager has joined and left.
 raises_feature_level=false
 
 # damage FILE: changes its first byte, and keeps its inode, size and mtime.
@@ -27,7 +27,15 @@ before_upgrade() {
 }
 
 with_old_managers() { :; }
-with_mixed_managers() { check "$1: copies go on between the old and the new worker" for_both copies_again; }
+with_mixed_managers() {
+  check "$1: copies go on between the old and the new worker" for_both copies_again
+  [ "$1" = "new leader" ] || return 0
+  tar -C "$MACHINE/volumes/east" -cf "$MACHINE/spare.tar" .
+  check "$1: an import is refused, naming the old manager" \
+    eventually 10 is_refused_for_old_managers old_cli h1 volume import spare "$MACHINE/spare.tar"
+  check "$1: a volume is created" old_cli h1 volume create spare --node w4
+  check "$1: and deleted" old_cli h1 volume delete spare
+}
 with_old_worker() {
   local cli
   check "copies go on between the old and the new worker" for_both copies_again
@@ -37,4 +45,11 @@ with_old_worker() {
   check "both CLIs store the same template" holds '.revision == "1"' new_cli h1 service inspect idle_app
 }
 with_new_workers() { :; }
-after_upgrade() { :; }
+after_upgrade() {
+  check "the old CLI imports a volume" old_cli h1 volume import spare "$MACHINE/spare.tar"
+  check "deletes it" old_cli h1 volume delete spare
+  check "and undeletes it" old_cli h1 volume undelete spare
+  check "it lists the operations that it knows" \
+    holds 'map(.kind) | unique == ["OPERATION_KIND_FAIL_OVER"]' old_cli h1 operation list
+  check "the new CLI lists all" holds 'map(select(.subject == "spare")) | length == 3' new_cli h1 operation list
+}

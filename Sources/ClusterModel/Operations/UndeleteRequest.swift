@@ -1,0 +1,19 @@
+/// Which directory leaves the trash, and what it may replace.
+package struct UndeleteRequest: Hashable, Sendable {
+  package var node: NodeID
+  package var copy: VolumeCopy
+  /// Nil for the name that it had.
+  package var newName: String?
+  package var replaces: Bool
+  /// The volume that has the name now has no files, so it is replaced without a refusal or a note.
+  package var replacesEmpty = false
+
+  package init(_ copy: VolumeCopy, on node: NodeID, newName: String, replaces: Bool) {
+    self.node = node
+    self.copy = copy
+    self.newName = newName.isEmpty ? nil : newName
+    self.replaces = replaces
+  }
+
+  package var name: String { newName ?? copy.name }
+}
