@@ -35,7 +35,7 @@ package struct OperationContext: Sendable {
 
   /// Also returns when the task is cancelled, or the store closes.
   func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
-    _ = await store.until({ $0.changes.contains { $0.kind == .operation } }) { view in
+    _ = await store.until([.operation]) { view in
       view.operation(id).map { $0.isFinished || isReady($0) } ?? true
     }
   }
