@@ -47,8 +47,12 @@ extension StoreView {
   package func service(_ id: ServiceID) -> ClusterService? { services[id] }
   /// Without regard to case.
   package func service(named name: String) -> ClusterService? { services.named(name) }
-  package func service(withVirtualIP address: IPv4Address) -> ClusterService? { services.named(ClusterService.key(of: address)) }
-  package func service(withMeshPort port: PublishedPort) -> ClusterService? { services.named(ClusterService.key(of: port)) }
+  package func service(withVirtualIP address: IPv4Address) -> ClusterService? {
+    services.named(ClusterService.key(of: address))
+  }
+  package func service(withMeshPort port: PublishedPort) -> ClusterService? {
+    services.named(ClusterService.key(of: port))
+  }
 
   package func task(_ id: TaskID) -> ClusterTask? { tasks[id] }
   package func tasksAndRuns(ofService id: ServiceID) -> [ClusterTask] {
@@ -63,7 +67,9 @@ extension StoreView {
   package func token(_ id: Identifier<JoinToken>) -> JoinToken? { tokens[id] }
 
   package func secret(_ id: Identifier<ClusterSecret>) -> ClusterSecret? { secrets[id] }
-  package func secret(_ kind: ClusterSecret.Kind, named name: String) -> ClusterSecret? { secrets.named("\(kind)/\(name)") }
+  package func secret(_ kind: ClusterSecret.Kind, named name: String) -> ClusterSecret? {
+    secrets.named("\(kind)/\(name)")
+  }
   package func secretValue(_ id: SecretValue.ID) -> SecretValue? { secretValues[id] }
 
   package func volume(_ id: Identifier<ClusterVolume>) -> ClusterVolume? { volumes[id] }

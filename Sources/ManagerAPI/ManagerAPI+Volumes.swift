@@ -94,7 +94,9 @@ extension ManagerAPI {
   }
 
   private func volumeToAdopt(_ id: String) async throws -> Warren_V1_Volume {
-    guard let left = try store.view.volumeIfAny(id), left.owner?.isSuperseded == true else { return try await unknownVolume(id) }
+    guard let left = try store.view.volumeIfAny(id), left.owner?.isSuperseded == true else {
+      return try await unknownVolume(id)
+    }
     _ = try Self.volumeNode(left.nodeID?.rawValue ?? "", in: store.view)
     return left.wire
   }

@@ -75,6 +75,7 @@ struct Deployment {
     if !set.relativePaths.isEmpty {
       let volumes = try await client.allVolumes(paths: true, options.callOptions).volumes
       records.origins = volumes.filter(\.hasOrigin).map { ClusterVolume.Origin(wire: $0.origin) }
+      records.relative = try volumes.filter(\.hasOrigin).map(ClusterVolume.init(wire:))
       // A record from 0.2.0, or from `volume import`, has only its name to tell which path it stands for.
       records.names = Set(volumes.map(\.name) + records.origins.map(\.name))
       for spec in try await client.allServices(options.callOptions).map(\.spec) {

@@ -37,3 +37,18 @@ extension ClusterVolume {
     return inner.isWithin(outer)
   }
 }
+
+extension ClusterVolume {
+  /// How another project's relative path relates to this record: it is the same directory on the client's node, or
+  /// it is written `../PROJECT/PATH`.
+  /// - Returns: both paths in one spelling, if one contains the other.
+  package func overlap(with use: Origin, source: String, on node: NodeID?) -> (record: String, mount: String)? {
+    guard let origin, origin.project != use.project, use.path.hasPrefix("..") || use.path.hasPrefix("~") else {
+      return nil
+    }
+    if isPath, nodeID == node, path.overlaps(path: source) { return (path, source) }
+    guard origin.path.isWithin("."), !name.contains("@") else { return nil }
+    let sibling = "../\(origin.project)\(origin.path.dropFirst())"
+    return sibling.overlaps(path: use.path) ? (sibling, use.path) : nil
+  }
+}

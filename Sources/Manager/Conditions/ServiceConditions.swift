@@ -175,7 +175,9 @@ struct ServiceConditions {
     guard let task = moved.first else { return nil }
     let left = task.dataFindings.filter { $0.kind == .dataLeftBehind && $0.path.isEmpty }
     let commands = left.map { "warren volume adopt \($0.object.name)" }.joined(separator: " && ")
-    let way = left.first?.node.map { "to get it back once node \($0) is up: \(commands)" } ?? "'\(listTasks)' says where the data is"
+    let way =
+      left.first?.node.map { "to get it back once node \($0) is up: \(commands)" }
+      ?? "'\(listTasks)' says where the data is"
     var found = condition(
       "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
       since: task.meta.createdAt,

@@ -77,7 +77,7 @@ struct DataReport {
     let left = leftBehind(isAnyNew: isAnyNew).filter { finding in
       !known.contains { $0.kind == finding.kind && $0.object == finding.object && $0.node == finding.node }
     }
-    return findings + left + renewals() + sharing() + unasked(isAnyNew: isAnyNew)
+    return findings + left + renewals() + sharing() + frozenCopies() + unasked(isAnyNew: isAnyNew)
   }
 
   /// A restored store does not know all data, so what looks new may be on a node that is silent.
@@ -92,6 +92,21 @@ struct DataReport {
       let text = "node \(node) could not be asked for data that is newer than the restored backup"
       let advice = "when it is back, look for unknown volumes in 'warren volume list'"
       return Finding(.dataMissing, ObjectName(.service, service.spec.name), on: node, text: "\(text); \(advice)")
+    }
+  }
+
+  /// Another stack was deployed first, and got a copy of a directory that these services write to.
+  private func frozenCopies() -> [Finding] {
+    let readers = view.services.filter { !$0.deleting && !$0.spec.task.container.options.livePaths.isEmpty }
+    return after.filter { $0.isWritten && $0.record.kind == .relativePath }.map(\.record).flatMap { record in
+      readers.filter { reader in
+        reader.spec.task.container.options.livePaths.contains {
+          $0.nodeID == record.nodeID && $0.source.overlaps(path: record.path)
+        }
+      }.map(\.spec.name).sorted().map {
+        record.finding(
+          .dataShared, "on other nodes \($0) reads an old copy of \(record.placeText); deploy its file again")
+      }
     }
   }
 

@@ -32,7 +32,8 @@ package struct PathChoice: Error, CustomStringConvertible {
     let existing = transaction.view.service(named: service)
     for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {
       guard let old = other.nodeID, other.hasUser(service, slot: slot == 0 ? nil : slot) else { continue }
-      guard other.kind == .absolutePath, !transaction.view.tasks(using: [other]).contains(where: { $0.serviceID == existing?.id })
+      guard other.kind == .absolutePath,
+        !transaction.view.tasks(using: [other]).contains(where: { $0.serviceID == existing?.id })
       else {
         throw WarrenError(
           .failedPrecondition,
@@ -54,7 +55,8 @@ extension PathChoice {
       let path = Mount(kind: .bind, source: path, target: path).dataPath,
       let parts = user.wholeMatch(of: /([A-Za-z0-9][A-Za-z0-9_.-]{0,200}?)(?:\.([0-9]{1,5}))?/)
     else {
-      throw WarrenError(.invalidArgument, "a path is adopted with: warren volume adopt NODE:/PATH --service NAME[.REPLICA]")
+      throw WarrenError(
+        .invalidArgument, "a path is adopted with: warren volume adopt NODE:/PATH --service NAME[.REPLICA]")
     }
     self.init(path: path, service: String(parts.1), slot: parts.2.flatMap { Int($0) } ?? 0)
   }

@@ -277,7 +277,8 @@ struct PathPlacement {
   private func requireOne(of nodes: [NodeID], _ path: String, for claimant: Claimant) throws {
     let pins = claimant.spec.task.container.mounts.contains { $0.dataPath == path && $0.createsSource }
     guard pins, Set(nodes).count > 1 else { return }
-    throw PathChoice(path: path, service: claimant.spec.name, slot: claimant.slot, candidates: Set(nodes)).refusal(survey)
+    throw PathChoice(path: path, service: claimant.spec.name, slot: claimant.slot, candidates: Set(nodes)).refusal(
+      survey)
   }
 
   /// Where any service has had the path, or a node has content in it.
@@ -320,7 +321,9 @@ struct PathPlacement {
   }
 
   /// What other nodes have, or may have, in a path that was just placed.
-  private func unusedData(besides record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction) -> [Finding] {
+  private func unusedData(besides record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction)
+    -> [Finding]
+  {
     let view = transaction.view
     let spec = claimant.spec
     // The claims that this deploy has dropped are still in the base.
@@ -334,7 +337,9 @@ struct PathPlacement {
     let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
     var others: [NodeID] = wasRestored || claimant.slot <= 1 && !record.hasData ? survey.silent.sorted() : []
     if wasRestored || isAlone && record.bindings == 0 { others += survey.nodes(where: record.path, is: .hasContent) }
-    others.removeAll { $0 == record.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0)) }
+    others.removeAll {
+      $0 == record.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
+    }
     return findings
       + others.prefix(5).map { node in
         let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"

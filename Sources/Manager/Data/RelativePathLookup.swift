@@ -67,6 +67,25 @@ struct RelativePathLookup {
     }
   }
 
+  /// Other projects' records above or below the path. `subpath` is nil for those below it.
+  func foreignRecords(of use: Use, in view: StoreView) -> [(record: ClusterVolume, subpath: String?)] {
+    view.volumes.sorted { $0.name < $1.name }.compactMap { record in
+      guard let paths = record.overlap(with: use.origin, source: use.source, on: localNode) else { return nil }
+      return (record, paths.record == paths.mount ? "" : paths.record.subpath(to: paths.mount))
+    }
+  }
+
+  /// The other project's data that a path stands for, if this project only reads it and has no data of its own there.
+  func borrowedRecord(for use: Use, in view: StoreView) -> (record: ClusterVolume, subpath: String)? {
+    let isWritten = uses.contains { other in
+      other.source.overlaps(path: use.source)
+        && other.spec.task.container.mount(at: other.mount.target)?.readOnly == false
+    }
+    if isWritten || use.mount.usesLocal || find(for: use, in: view) != nil { return nil }
+    let above = foreignRecords(of: use, in: view).compactMap { record, subpath in subpath.map { (record, $0) } }
+    return above.min { $0.1.count < $1.1.count }
+  }
+
   /// The copies of the paths inside this one, the outer ones first.
   func copies(inside use: Use, in view: StoreView) -> [(record: ClusterVolume, below: String)] {
     let inner = view.volumes.compactMap { record -> (record: ClusterVolume, below: String)? in

@@ -43,9 +43,19 @@ struct RelativePaths {
     let view = transaction.view
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
     for use in known + uses.filter({ lookup.find(for: $0, in: view) == nil }) {
+      if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
+        // It is not among the resolved paths, because the client must send no files into another project's data.
+        rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+        continue
+      }
       let spec = services[use.service].spec
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
-      rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+      resolved += rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+      for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
+        let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"
+        let text = "\(use.text) does not show the data of \(other.origin?.project ?? ""), which is \(other.placeText)"
+        findings.append(other.finding(.dataLeftBehind, "\(text); \(advice)"))
+      }
       if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &services[use.service].spec, transaction.view) }
     }
   }
@@ -212,8 +222,11 @@ struct RelativePaths {
     return spec.allows(node, in: view) && homes.allSatisfy { $0 == node } && hasItsPaths
   }
 
-  private mutating func rewrite(_ use: Use, as record: ClusterVolume, subpath: String, in spec: inout ServiceSpec) {
-    guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return }
+  @discardableResult
+  private mutating func rewrite(_ use: Use, as record: ClusterVolume, subpath: String, in spec: inout ServiceSpec)
+    -> [ResolvedPath]
+  {
+    guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return [] }
     var mount = spec.task.container.mounts[index]
     var subpath = subpath
     if let node = record.nodeID, record.isPath {
@@ -236,7 +249,7 @@ struct RelativePaths {
       findings += findings(aboutCopy: record, of: use)
     }
     spec.task.container.mounts[index] = mount
-    resolved.append(ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath))
+    return [ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath)]
   }
 
   private func findings(aboutCopy record: ClusterVolume, of use: Use) -> [Finding] {

@@ -30,6 +30,8 @@ package struct LocalPaths {
     /// Of the records of relative paths.
     package var names: Set<String> = []
     package var origins: [ClusterVolume.Origin] = []
+    /// The records of all projects' relative paths.
+    package var relative: [ClusterVolume] = []
     /// By the names of the deployed services, in lower case.
     package var configTargets: [String: [String]] = [:]
 
@@ -49,7 +51,10 @@ package struct LocalPaths {
       let enclosing = path.mount.source.enclosingPaths
       // What one service writes, another must see.
       let isWritten = aboveWritten.contains(path.mount.source) || enclosing.contains(where: written.contains)
-      if isWritten || Self.isRecorded(path, records) || !sendAsConfigs(path) { mounted.append(path) }
+      let isForeign = records.relative.contains {
+        $0.overlap(with: path.origin, source: path.mount.source, on: home?.node) != nil
+      }
+      if isWritten || isForeign || Self.isRecorded(path, records) || !sendAsConfigs(path) { mounted.append(path) }
     }
   }
 

@@ -125,7 +125,9 @@ package enum Scheduler {
       if let data = demand.unpinned, let position = data.nodeID.flatMap(load.position),
         demand.candidates?.nodes.contains(load.nodes[position].node.id) != false
       {
-        let reasons = ([AvailabilityFilter(allowsDraining: true)] + filters).compactMap { $0.check(load.nodes[position]) }
+        let reasons = ([AvailabilityFilter(allowsDraining: true)] + filters).compactMap {
+          $0.check(load.nodes[position])
+        }
         guard let first = reasons.first else { return .node(position) }
         if !reasons.contains(where: \.excludesNode) { return .wait("its data is in \(data.placeText): \(first.text)") }
       }

@@ -95,7 +95,8 @@ package struct VolumeBinder {
     let named = names.compactMap { volumes[$0] }
     let earlier = anonymousVolumes(of: task)
     var demand = Demand(preferred: earlier.first?.nodeID, obstacle: (named + earlier).lazy.compactMap(Self.lock).first)
-    let hasVolumes = !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume || $0.dataPath != nil }
+    let hasVolumes =
+      !earlier.isEmpty || task.spec.container.mounts.contains { $0.kind == .volume || $0.dataPath != nil }
     if isVerifying, hasVolumes || !plainImages.contains(task.spec.container.image) {
       demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
     }

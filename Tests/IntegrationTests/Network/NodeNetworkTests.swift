@@ -201,7 +201,9 @@ import Testing
   @Test func aPortThatAnotherProgramHasIsNamed() async throws {
     let server = try await withThrowingTaskGroup(of: String.self) { group in
       group.addTask {
-        (try? await Tool.run("python3", ["-c", "import socket, time; s = socket.create_server(('127.0.0.1', 18099)); time.sleep(60)"]).output) ?? ""
+        (try? await Tool.run(
+          "python3", ["-c", "import socket, time; s = socket.create_server(('127.0.0.1', 18099)); time.sleep(60)"]
+        ).output) ?? ""
       }
       _ = try await Self.shell("for i in $(seq 100); do ss -ltn | grep -q :18099 && break; sleep 0.05; done")
       defer { group.cancelAll() }

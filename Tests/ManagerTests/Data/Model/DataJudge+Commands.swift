@@ -50,7 +50,11 @@ extension DataJudge {
       let users = change.after.services.filter { $0.spec.mounts(finding, readOnly: finding.kind == .dataMissing) }
       let names = users.map(\.spec.name)
       for name in names where change.services.contains(name) {
-        if finding.kind == .dataShared { sharers.formUnion(names.map { [name, $0] }) } else { warnedReaders.insert(name) }
+        if finding.kind == .dataShared {
+          sharers.formUnion(names.map { [name, $0] })
+        } else {
+          warnedReaders.insert(name)
+        }
       }
     }
     let haveAllAnswered = machines.allSatisfy { $0.names.count == 1 || $0.isConnected && $0.disk.unmounted == nil }

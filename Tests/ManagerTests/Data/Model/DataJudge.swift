@@ -116,7 +116,9 @@ final class DataJudge {
     let isTaken = !isOnlyData || !task.spec.placement.constraints.isEmpty || hasReturnedVolume(of: use, on: task.nodeID)
     let hasReason = entry.wasOutOfReach || isTaken
     guard use.mayStayBehind, hasReason, !isRestart else { throw DataViolation(.sameData, text) }
-    if !mentions(task.dataFindings, [.dataLeftBehind], place(of: entry.marker)) { throw DataViolation(.said, "\(text), and has no note of that") }
+    if !mentions(task.dataFindings, [.dataLeftBehind], place(of: entry.marker)) {
+      throw DataViolation(.said, "\(text), and has no note of that")
+    }
   }
 
   private func hasReturnedVolume(of use: DataUse, on node: NodeID?) -> Bool {
