@@ -131,16 +131,16 @@ extension StoreView {
   fileprivate func concernsData(_ message: some Sendable) -> Bool {
     func asks(_ specs: [Warren_V1_ServiceSpec]) -> Bool {
       let specs = specs.compactMap { try? ServiceSpec(wire: $0) }
-      return pathsToSurvey(for: specs) != nil || specs.contains(where: publishesOwnPort)
+      return DataSurvey.pathsToSurvey(for: specs, in: self) != nil || specs.contains(where: publishesOwnPort)
     }
     switch message {
     case let request as Warren_V1_CreateServiceRequest: return asks([request.spec])
     case let request as Warren_V1_ApplyServicesRequest: return request.hasIntent || asks(request.changes.map(\.spec))
     case let request as Warren_V1_UpdateServiceRequest where request.hasSpec: return asks([request.spec])
     case let request as Warren_V1_UpdateServiceRequest:
-      return (try? findService(request.id)).map { pathsToSurvey(for: [$0.spec]) != nil } ?? true
+      return (try? findService(request.id)).map { DataSurvey.pathsToSurvey(for: [$0.spec], in: self) != nil } ?? true
     case let request as Warren_V1_ChangeRolloutRequest:
-      return (try? findService(request.id)).map { pathsToSurvey(forRollbackOf: $0) != nil } ?? true
+      return (try? findService(request.id)).map { DataSurvey.pathsToSurvey(forRollbackOf: $0, in: self) != nil } ?? true
     default: return true
     }
   }

@@ -44,7 +44,9 @@ extension ManagerAPI {
       $0.managers = joinManagers
       $0.clusterID = view.cluster?.id.rawValue ?? ""
       $0.version = identity.version
-      $0.notes = [view.clashNote(for: node), view.rebalanceNote(for: node, now: store.now())].compactMap(\.self)
+      $0.notes = [
+        AddressRules.clashNote(for: node, in: view), Rebalancing.rebalanceNote(for: node, now: store.now(), in: view),
+      ].compactMap(\.self)
     }
   }
 

@@ -16,7 +16,7 @@ extension ManagerAPI {
     var draft = StoreTransaction(base: try await currentView())
     // The caller's context has no record if an older version exported it. This one is not stored.
     if let caller = AuthorizedCall.current?.certificate, caller.identity.role == .admin {
-      try draft.record(context: caller.identity.node.rawValue, caller.certificate)
+      try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }
     let view = draft.view
     let conditions = conditionReader.conditions(in: view)
@@ -24,7 +24,7 @@ extension ManagerAPI {
       $0.healthy = conditions.isEmpty
       $0.conditions = conditions.prefix(Self.mostConditions).map(\.wire)
       $0.omitted = UInt32(clamping: conditions.count - Self.mostConditions)
-      $0.silences = view.silences(at: store.now()).map(\.wire)
+      $0.silences = AlertRules.silences(at: store.now(), in: view).map(\.wire)
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
     }
@@ -36,11 +36,11 @@ extension ManagerAPI {
     let receiver = try AlertReceiver(id: .random(), request)
     let id = try await store.update { transaction in
       if let record = try transaction.outcome(of: "AddAlert", requestID: request.requestID) { return record.objectID }
-      try transaction.add(receiver, url: request.url, sealer: sealer)
+      try AlertRules.add(receiver, url: request.url, sealer: sealer, in: &transaction)
       try transaction.remember("AddAlert", requestID: request.requestID, object: receiver.id.rawValue)
       return receiver.id.rawValue
     }
-    return try .with { $0.alert = try store.view.findAlertReceiver(id).answer }
+    return try .with { $0.alert = try AlertRules.findAlertReceiver(id, in: store.view).answer }
   }
 
   package func listAlerts(
@@ -58,7 +58,7 @@ extension ManagerAPI {
     request: Warren_V1_TestAlertRequest, context: ServerContext
   ) async throws -> Warren_V1_TestAlertResponse {
     let view = try await currentView()
-    let receiver = try view.findAlertReceiver(request.name)
+    let receiver = try AlertRules.findAlertReceiver(request.name, in: view)
     guard let alertSender else { throw WarrenError(.failedPrecondition, "this manager sends no alerts; ask another") }
     try await alertSender.test(receiver, in: view, now: store.now())
     return .with { $0.id = receiver.id.rawValue }
@@ -71,7 +71,7 @@ extension ManagerAPI {
       if let record = try transaction.outcome(of: "DeleteAlert", requestID: request.requestID) {
         return record.objectID
       }
-      let receiver = try transaction.view.findAlertReceiver(request.name)
+      let receiver = try AlertRules.findAlertReceiver(request.name, in: transaction.view)
       try transaction.remove(receiver)
       try transaction.remember("DeleteAlert", requestID: request.requestID, object: receiver.id.rawValue)
       return receiver.id.rawValue
@@ -83,7 +83,7 @@ extension ManagerAPI {
     request: Warren_V1_SilenceAlertsRequest, context: ServerContext
   ) async throws -> Warren_V1_SilenceAlertsResponse {
     let silence = try await store.update {
-      try $0.silence(request.target, for: Duration(wire: request.duration), now: store.now())
+      try AlertRules.silence(request.target, for: Duration(wire: request.duration), now: store.now(), in: &$0)
     }
     return .with { $0.silence = silence.wire }
   }

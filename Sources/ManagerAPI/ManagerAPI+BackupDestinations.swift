@@ -22,7 +22,7 @@ extension ManagerAPI {
         if try transaction.outcome(of: method, requestID: request.requestID) != nil { return }
         var destination = try BackupDestination(request, in: transaction.view)
         if let trial { destination.sealedCredentials = try sealer.seal(trial.credentials, in: transaction.view) }
-        try transaction.store(destination)
+        try BackupRecords.store(destination, in: &transaction)
         try transaction.remember(method, requestID: request.requestID, object: destination.id.rawValue)
       }
       response.triedNodes = trial?.nodes.map(\.rawValue) ?? []

@@ -13,9 +13,9 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_AddCertificateResponse {
     let dns = request.hasDns ? DNSChallenge(wire: request.dns) : nil
     let id = try await changeCertificate("AddCertificate", requestID: request.requestID) {
-      try $0.addCertificate(names: request.names, dns: dns, sealer: sealer)
+      try CertificateChanges.addCertificate(names: request.names, dns: dns, sealer: sealer, in: &$0)
     }
-    return try .with { $0.certificate = try store.view.certificateStatus(id, now: store.now()) }
+    return try .with { $0.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view) }
   }
 
   package func importCertificate(
@@ -23,19 +23,19 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ImportCertificateResponse {
     var response = Warren_V1_ImportCertificateResponse()
     let id = try await changeCertificate("ImportCertificate", requestID: request.requestID) {
-      let result = try $0.importCertificate(
-        chain: Array(request.chain), key: Array(request.key), sealer: sealer, now: store.now())
+      let result = try CertificateChanges.importCertificate(
+        chain: Array(request.chain), key: Array(request.key), sealer: sealer, now: store.now(), in: &$0)
       response.warnings = result.warnings
       return result.id
     }
-    response.certificate = try store.view.certificateStatus(id, now: store.now())
+    response.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view)
     return response
   }
 
   package func listCertificates(
     request: Warren_V1_ListCertificatesRequest, context: ServerContext
   ) async throws -> Warren_V1_ListCertificatesResponse {
-    let all = try await currentView().certificateStatuses(now: store.now())
+    let all = try await CertificateQueries.certificateStatuses(now: store.now(), in: currentView())
     let (page, next) = try Pager(request.page).page(all, by: \.name) { $0 }
     return .with {
       $0.certificates = page
@@ -47,16 +47,16 @@ extension ManagerAPI {
     request: Warren_V1_RenewCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_RenewCertificateResponse {
     let id = try await changeCertificate("RenewCertificate", requestID: request.requestID) {
-      try $0.requestOrder(of: request.name, now: store.now())
+      try CertificateChanges.requestOrder(of: request.name, now: store.now(), in: &$0)
     }
-    return try .with { $0.certificate = try store.view.certificateStatus(id, now: store.now()) }
+    return try .with { $0.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view) }
   }
 
   package func deleteCertificate(
     request: Warren_V1_DeleteCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteCertificateResponse {
     let id = try await changeCertificate("DeleteCertificate", requestID: request.requestID) {
-      try $0.deleteCertificate(request.name, force: request.force, now: store.now())
+      try CertificateChanges.deleteCertificate(request.name, force: request.force, now: store.now(), in: &$0)
     }
     return .with { $0.id = id }
   }

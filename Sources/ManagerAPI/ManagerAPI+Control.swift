@@ -24,7 +24,8 @@ extension ManagerAPI {
     try await store.update { transaction in
       if try transaction.outcome(of: "ControlServices", requestID: request.requestID) != nil { return }
       for name in request.services {
-        try transaction.control(try transaction.view.findService(name), action, grace: grace, now: store.now())
+        try ControlRules.control(
+          try transaction.view.findService(name), action, grace: grace, now: store.now(), in: &transaction)
       }
       try transaction.remember("ControlServices", requestID: request.requestID, object: "")
     }

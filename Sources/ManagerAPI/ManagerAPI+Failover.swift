@@ -28,7 +28,7 @@ extension ManagerAPI {
       throw WarrenError(.failedPrecondition, "volume \(volume.name) has another standby now; run the command again")
     }
     let operations = try await start("StartFailover", requestID: request.requestID) {
-      [try $0.startFailover(failover, of: volume.name)]
+      [try FailoverPlan.start(failover, of: volume.name, in: &$0)]
     }
     response.operation = operations.first ?? .init()
     response.failover = response.operation.failover

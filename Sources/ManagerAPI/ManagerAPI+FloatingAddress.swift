@@ -18,7 +18,7 @@ extension ManagerAPI {
 
   /// A holder that lost power cannot withdraw its report, so several reports are checked with their nodes.
   func addressHolders(in view: StoreView) async -> [NodeID] {
-    let reported = view.addressNodes(.holding)
+    let reported = AddressProjection.addressNodes(.holding, in: view)
     guard reported.count > 1, let ip = view.cluster?.ingress?.address?.ip else { return reported.map(\.id) }
     return await probeAddress(ip, on: reported, within: .seconds(2)).filter(\.value.isHeld).keys.sorted()
   }

@@ -49,7 +49,7 @@ extension ManagerAPI {
     let before = hasStacks ? try await context.whileConnected { try await node.operations.listImages() } : []
     let images = try await context.whileConnected { try await load(archive, on: node.id, node.operations) }
     for image in images where before.contains(where: { $0.reference == image.reference && $0.digest != image.digest }) {
-      try await store.update { try $0.noteLoad(of: image) }
+      try await store.update { try ControlRules.noteLoad(of: image, in: &$0) }
     }
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
   }
@@ -66,7 +66,7 @@ extension ManagerAPI {
         "node \(node) reports other images than the archive has; nothing was recorded; "
           + "load it again, and examine that node if this repeats")
     }
-    try await store.update { for record in records { try $0.record(record, on: node) } }
+    try await store.update { for record in records { try ImageRecords.record(record, on: node, in: &$0) } }
     return images
   }
 
@@ -80,11 +80,13 @@ extension ManagerAPI {
     try await context.whileConnected {
       for try await progress in try await node.operations.pullImage(request.reference, login: login) {
         if let image = progress.image, store.view.images[Identifier(image.reference)] != nil {
-          try await store.update { try $0.forgetImages([image.reference], on: node.id) }
+          try await store.update { try ImageRecords.forgetImages([image.reference], on: node.id, in: &$0) }
         }
         if let digest = progress.image?.digest, !request.forServices.isEmpty {
           try await store.update {
-            for name in request.forServices { try $0.notePull(of: request.reference, digest: digest, for: name) }
+            for name in request.forServices {
+              try ControlRules.notePull(of: request.reference, digest: digest, for: name, in: &$0)
+            }
           }
         }
         try await response.write(progress.wire(on: node.id))
@@ -108,7 +110,9 @@ extension ManagerAPI {
     let isCopied = try await context.whileConnected {
       try await copy.run(to: target) { source in try await response.write(.with { $0.sourceNodeID = source.rawValue }) }
     }
-    if isCopied, let record = copy.record { try await store.update { try $0.noteCopy(of: record, to: id) } }
+    if isCopied, let record = copy.record {
+      try await store.update { try ImageRecords.noteCopy(of: record, to: id, in: &$0) }
+    }
   }
 
   func imageCopy(of name: String, to id: NodeID, in view: StoreView) -> ImageCopy {
@@ -138,7 +142,7 @@ extension ManagerAPI {
   package func pruneImages(request: Warren_V1_PruneImagesRequest, context: ServerContext) async throws -> Warren_V1_PruneImagesResponse {
     let node = try await imageNode(request.nodeID)
     let (references, freed) = try await context.whileConnected { try await node.operations.pruneImages() }
-    try await store.update { try $0.forgetImages(Set(references), on: node.id) }
+    try await store.update { try ImageRecords.forgetImages(Set(references), on: node.id, in: &$0) }
     return .with {
       $0.references = references.sorted()
       $0.freedBytes = freed

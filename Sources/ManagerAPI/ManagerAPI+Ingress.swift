@@ -27,7 +27,7 @@ extension ManagerAPI {
     request: Warren_V1_DisableIngressRequest, context: ServerContext
   ) async throws -> Warren_V1_DisableIngressResponse {
     let operations = try await start("DisableIngress", requestID: request.requestID) { transaction in
-      try transaction.disableIngress().map { [$0] } ?? []
+      try StackOperations.disableIngress(in: &transaction).map { [$0] } ?? []
     }
     return .with { if let operation = operations.first { $0.operation = operation } }
   }
@@ -37,7 +37,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_GetIngressResponse {
     let view = try await currentView()
     let holders = await addressHolders(in: view)
-    let certificates = view.hostCertificates(now: store.now())
+    let certificates = CertificateQueries.hostCertificates(now: store.now(), in: view)
     let (page, next) = try Pager(request.page).page(view.declaredHosts, by: \.id) {
       answer($0, certificate: $0.needsCertificate ? certificates[$0.name] : nil, in: view)
     }
@@ -46,9 +46,9 @@ extension ManagerAPI {
       if let proxy = view.ingressProxy { $0.proxy = Self.answer(proxy, in: view, isListed: true) }
       $0.composeFile = try IngressStack.composeFile(of: view.ingressProxy?.spec)
       $0.problems = view.ingressProblems
-      $0.problems += view.addressProblems(now: store.now())
+      $0.problems += AddressConditions.addressProblems(now: store.now(), in: view)
       $0.addressHolders = holders.map(\.rawValue)
-      $0.addressBackups = view.addressNodes(.backup).map(\.id.rawValue)
+      $0.addressBackups = AddressProjection.addressNodes(.backup, in: view).map(\.id.rawValue)
       $0.hosts = page
       $0.nextPageToken = next
     }

@@ -22,13 +22,13 @@ extension ManagerAPI {
         return .with { $0.underWay = transaction.view.node(NodeID(earlier.objectID)) != nil }
       }
       var node = try transaction.view.findNode(request.id)
-      var volumes = try transaction.view.volumeNotes(forRemovalOf: node, force: request.force)
-      volumes += try transaction.view.standbyNotes(forRemovalOf: node.id, force: request.force)
+      var volumes = try VolumeUsage.volumeNotes(forRemovalOf: node, force: request.force, in: transaction.view)
+      volumes += try StandbyGuards.standbyNotes(forRemovalOf: node.id, force: request.force, in: transaction.view)
       let rules = MembershipRules(view: transaction.view, overview: overview)
       let notes = try rules.removal(of: node, force: request.force, isOwnWish: own != nil) + volumes
       try Self.countOnOthers(than: node, &transaction)
       if node.memberID == 0 {
-        try transaction.removeNode(node)
+        try NodeRemoval.removeNode(node, in: &transaction)
       } else if !node.leaving || node.forced != request.force {
         // First it ceases to be a member of Raft, for which its own vote may be needed.
         (node.leaving, node.forced) = (true, node.forced || request.force)

@@ -15,7 +15,7 @@ extension ManagerAPI {
     try network.validate()
     let id = try await store.update { transaction in
       if let record = try transaction.outcome(of: "CreateNetwork", requestID: request.requestID) { return record.objectID }
-      try transaction.create(network)
+      try NetworkRules.create(network, in: &transaction)
       try transaction.remember("CreateNetwork", requestID: request.requestID, object: network.id.rawValue)
       return network.id.rawValue
     }
@@ -34,7 +34,7 @@ extension ManagerAPI {
     let id = try await store.update { transaction in
       if let record = try transaction.outcome(of: "DeleteNetwork", requestID: request.requestID) { return record.objectID }
       let network = try transaction.view.findNetwork(request.id)
-      try transaction.delete(network)
+      try NetworkRules.delete(network, in: &transaction)
       try transaction.remember("DeleteNetwork", requestID: request.requestID, object: network.id.rawValue)
       return network.id.rawValue
     }
@@ -68,7 +68,9 @@ extension ManagerAPI {
   }
 
   private func peers(of node: ClusterNode, in view: StoreView) async -> Warren_V1_ListPeersResponse {
-    if let problem = view.networkProblem(of: node) { return .with { $0.notes = ["node \(node.id) is outside the cluster network: \(problem)"] } }
+    if let problem = AddressRules.networkProblem(of: node, in: view) {
+      return .with { $0.notes = ["node \(node.id) is outside the cluster network: \(problem)"] }
+    }
     guard node.roles.contains(.worker) else { return .with { $0.notes = ["node \(node.id) is a manager only; see the workers' rows"] } }
     guard let operations = try? operations(on: node.id, for: "its list of peers") else {
       return .with { $0.notes = ["node \(node.id) has no session to a manager; run 'warren doctor' there"] }

@@ -30,7 +30,7 @@ extension ManagerAPI {
   private func answer(_ node: ClusterNode) -> Warren_V1_Node {
     var answer = node.wire
     if node.memberID != 0 { answer.clockProblem = overview().clockProblem(of: MemberID(rawValue: node.memberID), now: store.now()) ?? "" }
-    answer.networkProblem = store.view.networkProblem(of: node) ?? ""
+    answer.networkProblem = AddressRules.networkProblem(of: node, in: store.view) ?? ""
     return answer
   }
 }

@@ -11,7 +11,7 @@ extension ManagerAPI {
     let moves = try await store.update { transaction -> [Warren_V1_TaskMove] in
       if try transaction.outcome(of: "Rebalance", requestID: request.requestID) != nil { return [] }
       var planned = transaction
-      let moves = try planned.rebalance(now: store.now())
+      let moves = try Rebalancing.rebalance(now: store.now(), in: &planned)
       try planned.remember("Rebalance", requestID: request.requestID, object: "")
       if !request.dryRun, !moves.isEmpty { transaction = planned }
       return moves

@@ -27,7 +27,7 @@ extension ManagerAPI {
     response.choices = plan?.choices.mapValues(\.rawValue) ?? [:]
     if request.dryRun { return response }
     let operations = try await start("StartRestore", requestID: request.requestID) {
-      [try $0.startRestore(restore, plan: plan)]
+      [try RestoreSteps.startRestore(restore, plan: plan, in: &$0)]
     }
     response.operation = operations.first ?? .init()
     return response

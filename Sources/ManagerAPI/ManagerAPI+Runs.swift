@@ -41,7 +41,8 @@ extension ManagerAPI {
     request: Warren_V1_EndRunRequest, context: ServerContext
   ) async throws -> Warren_V1_EndRunResponse {
     try await store.update { transaction in
-      try transaction.endRun(try transaction.view.findTask(request.task), removing: request.remove, now: store.now())
+      try RunEnd.endRun(
+        try transaction.view.findTask(request.task), removing: request.remove, now: store.now(), in: &transaction)
     }
     return Warren_V1_EndRunResponse()
   }

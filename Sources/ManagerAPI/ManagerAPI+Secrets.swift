@@ -26,7 +26,8 @@ extension ManagerAPI {
           "\(secret.kind.noun) \(secret.name) exists already; give it a new value with 'warren \(secret.kind) update', "
             + "or choose another name")
       }
-      try transaction.put(secret, value: try sealer.seal(Array(request.data), as: secret, in: transaction.view))
+      try SecretRules.put(
+        secret, value: try sealer.seal(Array(request.data), as: secret, in: transaction.view), in: &transaction)
       try transaction.remember("CreateSecret", requestID: request.requestID, object: secret.id.rawValue)
       return secret.id.rawValue
     }
@@ -46,15 +47,15 @@ extension ManagerAPI {
         id = try apply(request, to: try transaction.view.findSecret(kind, request.name), in: &transaction)
         try transaction.remember("UpdateSecret", requestID: request.requestID, object: id.rawValue)
       }
-      return (id, request.hasData ? try transaction.rollOut(id, skipping: [], now: store.now()) : [])
+      return (id, request.hasData ? try SecretRules.rollOut(id, skipping: [], now: store.now(), in: &transaction) : [])
     }
     var done: Set<ServiceID> = []
     while !rolled.isEmpty {
       done.formUnion(rolled)
-      rolled = try await store.update { try $0.rollOut(id, skipping: done, now: store.now()) }
+      rolled = try await store.update { try SecretRules.rollOut(id, skipping: done, now: store.now(), in: &$0) }
     }
     let view = store.view
-    let secret = Self.answer(try view.findSecret(kind, id.rawValue), view.secretUsers())
+    let secret = Self.answer(try view.findSecret(kind, id.rawValue), SecretUsage.secretUsers(in: view))
     let rolling = secret.services.compactMap(view.service(named:)).filter { done.contains($0.id) ? $0.rollout != nil : $0.isRolling }
     return .with {
       $0.secret = secret
@@ -84,7 +85,7 @@ extension ManagerAPI {
         value = try sealer.seal(data, as: secret, in: transaction.view)
       }
     }
-    try transaction.put(secret, value: value)
+    try SecretRules.put(secret, value: value, in: &transaction)
     return secret.id
   }
 
@@ -94,7 +95,7 @@ extension ManagerAPI {
     let view = try await currentView()
     let secret = try view.findSecret(try ClusterSecret.Kind(wire: request.kind), request.name)
     return try .with {
-      $0.secret = Self.answer(secret, view.secretUsers())
+      $0.secret = Self.answer(secret, SecretUsage.secretUsers(in: view))
       if secret.kind == .config { $0.data = Data(try sealer.open(secret.currentValue, in: view).data ?? []) }
     }
   }
@@ -106,7 +107,7 @@ extension ManagerAPI {
     let id = try await store.update { transaction in
       if let record = try transaction.outcome(of: "DeleteSecret", requestID: request.requestID) { return record.objectID }
       let secret = try transaction.view.findSecret(kind, request.id)
-      try transaction.delete(secret)
+      try SecretRules.delete(secret, in: &transaction)
       try transaction.remember("DeleteSecret", requestID: request.requestID, object: secret.id.rawValue)
       return secret.id.rawValue
     }
@@ -118,7 +119,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_ListSecretsResponse {
     let kind = try ClusterSecret.Kind(wire: request.kind)
     let view = try await currentView()
-    let users = view.secretUsers()
+    let users = SecretUsage.secretUsers(in: view)
     let secrets = view.secrets.filter { $0.kind == kind }
     let (page, next) = try Pager(request.page).page(secrets, by: \.id.rawValue, wire: { Self.answer($0, users) })
     return .with { ($0.secrets, $0.nextPageToken) = (page, next) }

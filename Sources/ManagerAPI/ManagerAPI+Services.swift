@@ -12,17 +12,17 @@ extension ManagerAPI {
     try spec.validate()
     let id = newServiceID()
     let yields = try await checkYields(to: [spec])
-    let survey = await survey(store.view.pathsToSurvey(for: [spec]))
+    let survey = await survey(DataSurvey.pathsToSurvey(for: [spec], in: store.view))
     let (made, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "CreateService", requestID: request.requestID) {
         return (try transaction.service(of: record, id: record.objectID), [])
       }
-      let service = try transaction.createService(id: id, spec: spec)
-      try transaction.view.refuseStartCycle(of: service)
-      try transaction.view.checkFixedAddresses(of: service)
+      let service = try ServiceCreation.createService(id: id, spec: spec, in: &transaction)
+      try StartGate.refuseStartCycle(of: service, in: transaction.view)
+      try FixedAddressRules.check(of: service, in: transaction.view)
       try transaction.remember("CreateService", requestID: request.requestID, object: id.rawValue)
       let data = try dataPlan(survey, localNode: request.localNodeID).apply(to: [id], in: &transaction)
-      return (service, data + (try transaction.claimHosts(of: [id])))
+      return (service, data + (try IngressRules.claimHosts(of: [id], in: &transaction)))
     }
     let view = store.view
     return .with {
@@ -43,14 +43,14 @@ extension ManagerAPI {
       let old = try transaction.view.findService(request.id)
       let new = try change.apply(to: old, in: &transaction, now: store.now())
       try transaction.put(new)
-      try transaction.followUpdate(ofJob: old, to: new)
-      try transaction.view.refuseStartCycle(of: new)
-      try transaction.view.checkFixedAddresses(of: new)
+      try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction)
+      try StartGate.refuseStartCycle(of: new, in: transaction.view)
+      try FixedAddressRules.check(of: new, in: transaction.view)
       let previousReplicas = old.spec.mode.replicas
       try transaction.remember("UpdateService", requestID: request.requestID, object: old.id.rawValue, previousReplicas: previousReplicas)
       let plan = dataPlan(survey, localNode: request.localNodeID)
       let data = try plan.apply(to: old.id, releasingPins: request.releasePins, in: &transaction)
-      return (new, previousReplicas, data + (try transaction.claimHosts(of: [old.id])))
+      return (new, previousReplicas, data + (try IngressRules.claimHosts(of: [old.id], in: &transaction)))
     }
     let view = store.view
     return .with {
@@ -66,7 +66,7 @@ extension ManagerAPI {
     }
     let isRollback = if case .rollBackTo = action { true } else { false }
     let known = isRollback ? try? store.view.findService(request.id) : nil
-    let survey = await survey(known.flatMap(store.view.pathsToSurvey(forRollbackOf:)))
+    let survey = await survey(known.flatMap { DataSurvey.pathsToSurvey(forRollbackOf: $0, in: store.view) })
     let (changed, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
       if let record = try transaction.outcome(of: "ChangeRollout", requestID: request.requestID) {
         return (try transaction.service(of: record, id: record.objectID), [])
@@ -80,9 +80,9 @@ extension ManagerAPI {
       case .rollBackTo(let revision):
         let previous = service.spec.task
         try service.rollBack(to: revision == 0 ? nil : revision, because: "rolled back by hand", at: store.now())
-        try transaction.bindNetworks(of: service.spec.task, service: service.id, previous: previous)
-        try transaction.view.checkFixedAddresses(of: service)
-        service.spec.task = try transaction.bindSecrets(of: service.spec.task, previous: previous)
+        try NetworkRules.bindNetworks(of: service.spec.task, service: service.id, previous: previous, in: &transaction)
+        try FixedAddressRules.check(of: service, in: transaction.view)
+        service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, previous: previous, in: &transaction)
       }
       try transaction.put(service)
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
@@ -90,7 +90,7 @@ extension ManagerAPI {
       plan.remakesPaths = false
       guard isRollback else { return (service, []) }
       let data = try plan.apply(to: [service.id], in: &transaction)
-      return (service, data + (try transaction.claimHosts(of: [service.id])))
+      return (service, data + (try IngressRules.claimHosts(of: [service.id], in: &transaction)))
     }
     let view = store.view
     return .with {
@@ -106,7 +106,7 @@ extension ManagerAPI {
       var service = try transaction.view.findService(request.id)
       service.deleting = true
       try transaction.put(service)
-      try transaction.requireIngressProxy()
+      try IngressRules.requireIngressProxy(in: transaction)
       try transaction.remember("DeleteService", requestID: request.requestID, object: service.id.rawValue)
       return service.id.rawValue
     }
@@ -139,7 +139,7 @@ extension ManagerAPI {
     var answer = service.wire
     // Ten templates each would make a list of services ten times as large.
     if isListed { answer.revisions = [] }
-    answer.waitingFor = view.blockers(of: service)
+    answer.waitingFor = StartGate.blockers(of: service, in: view)
     answer.tally = .with {
       $0.running = UInt32(clamping: running)
       $0.desired = UInt32(clamping: desired)

@@ -49,7 +49,7 @@ extension ManagerAPI {
       $0.stack = stack.wire
       $0.deploys = view.deploys(of: stack).reversed().map { deploy in
         var answer = Self.answer(deploy)
-        answer.failed = view.hasFailed(deploy, of: stack)
+        answer.failed = DeployHistory.hasFailed(deploy, of: stack, in: view)
         return answer
       }
     }

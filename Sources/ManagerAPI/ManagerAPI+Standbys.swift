@@ -17,12 +17,16 @@ extension ManagerAPI {
     let backup = request.backup.method == .unspecified ? nil : try BackupPolicy(wire: request.backup)
     let (id, findings) = try await store.update { transaction -> (VolumeID, [Finding]) in
       let id = try transaction.view.findVolume(request.id).id
-      if request.hasBackup { _ = try transaction.setBackupPolicy(backup, of: request.id) }
-      if request.removeStandby { return (id, try transaction.removeStandby(of: request.id, force: request.force)) }
+      if request.hasBackup { _ = try BackupRecords.setBackupPolicy(backup, of: request.id, in: &transaction) }
+      if request.removeStandby {
+        return (id, try StandbyPolicies.removeStandby(of: request.id, force: request.force, in: &transaction))
+      }
       guard request.hasStandby else { return (id, []) }
       var change = request.standby
       if !change.nodeID.isEmpty { change.nodeID = try transaction.view.findNode(change.nodeID).id.rawValue }
-      return (id, try transaction.setStandby(change, of: request.id, sealer: sealer, now: store.now()))
+      return (
+        id, try StandbyPolicies.setStandby(change, of: request.id, sealer: sealer, now: store.now(), in: &transaction)
+      )
     }
     return try .with {
       $0.volume = try answer(id)
@@ -50,7 +54,7 @@ extension ManagerAPI {
       throw WarrenError(.resourceExhausted, "the disk of node \(node) is nearly full; free some space")
     }
     if digest.isEmpty, try await imageCopy(of: name, to: node, in: view).run(to: target, onStart: { _ in }) {
-      if let record { try await store.update { try $0.noteCopy(of: record, to: node) } }
+      if let record { try await store.update { try ImageRecords.noteCopy(of: record, to: node, in: &$0) } }
       return
     }
     // An image that was imported into containerd has neither a record nor a digest to pull by.

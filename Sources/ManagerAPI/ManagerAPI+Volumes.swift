@@ -14,7 +14,7 @@ extension ManagerAPI {
     if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
     try volume.validate()
     let id = try await once("CreateVolume", request.requestID) { [volume] transaction in
-      try transaction.create(try sealer.sealed(volume, in: transaction.view))
+      try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
       return volume.id
     }
     return try .with { $0.volume = try answer(id) }
@@ -28,7 +28,7 @@ extension ManagerAPI {
     }
     let inventory = await VolumeInventory.volumes(
       on: view.nodes.filter { $0.id == volume.nodeID }, data: volume.dataID, withSizes: true, copier)
-    let answer = Self.answer(volume, view.volumeKeepers(), inventory).withLastBackup(in: view)
+    let answer = Self.answer(volume, VolumeUsage.volumeKeepers(in: view), inventory).withLastBackup(in: view)
     return .with { $0.volume = answer.withStandby(among: standbys) }
   }
 
@@ -40,7 +40,7 @@ extension ManagerAPI {
     }
     let asked = request.askNodes || request.sizes ? Array(view.nodes) : []
     let inventory = await VolumeInventory.volumes(on: asked, withSizes: request.sizes, copier)
-    let users = view.volumeKeepers()
+    let users = VolumeUsage.volumeKeepers(in: view)
     let records = view.volumes.filter { request.paths || !$0.isPath }
     let standbys = standbys
     let known = records.map { Self.answer($0, users, inventory).withLastBackup(in: view).withStandby(among: standbys) }
@@ -68,11 +68,11 @@ extension ManagerAPI {
       }
       let volume = try transaction.view.findVolume(request.id)
       try volume.requireUnlocked()
-      try transaction.view.requireNoStandby(toRelease: volume)
+      try StandbyGuards.requireNoStandby(toRelease: volume, in: transaction.view)
       guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
       try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
       if volume.isPath { return (volume.id, try dataPlan(survey).release(volume, in: &transaction)) }
-      return (volume.id, try transaction.release(volume, now: store.now()))
+      return (volume.id, try VolumeRecords.release(volume, now: store.now(), in: &transaction))
     }
     return .with {
       $0.volume = (try? answer(id)) ?? .with { $0.id = id.rawValue }
@@ -88,7 +88,8 @@ extension ManagerAPI {
     let unknown = try await volumeToAdopt(request.id)
     let name = request.name.isEmpty ? unknown.name : request.name
     let id = try await once("AdoptVolume", request.requestID) {
-      try $0.adopt(VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now())
+      try VolumeRecords.adopt(
+        VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now(), in: &$0)
     }
     return try .with { $0.volume = try answer(id) }
   }
@@ -118,7 +119,8 @@ extension ManagerAPI {
 
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
-    return Self.answer(try view.findVolume(id.rawValue), view.volumeKeepers(), .init()).withStandby(among: standbys)
+    return Self.answer(try view.findVolume(id.rawValue), VolumeUsage.volumeKeepers(in: view), .init()).withStandby(
+      among: standbys)
   }
 
   private var standbys: [VolumeID: Warren_V1_StandbyStatus] {

@@ -11,7 +11,8 @@ struct VolumeAdopt: AsyncParsableCommand {
       "warren volume adopt 6ssf52wp0k062w7d28db", "warren volume adopt edge-2:/srv/db --service shop_db",
       note: "If a volume of that name exists, its tasks are replaced, and the data that it had is listed as unknown."))
 
-  @Argument(help: "Id of an unknown volume, name of an anonymous one that was left behind, or NODE:/PATH.") var id: String
+  @Argument(help: "Id of an unknown volume, name of an anonymous one that was left behind, or NODE:/PATH.")
+  var id: String
   @Option(help: "Another name than it had.") var name = ""
   @Option(help: "The service, or SERVICE.REPLICA, that gets the path.") var service = ""
   @OptionGroup var options: GlobalOptions

@@ -131,7 +131,7 @@ package struct NodeAdmission: Sendable {
     let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .admin)
     let chain = try authority.issue(identity, for: request.publicKey, now: now(), validity: validity)
     // The record is only for a warning. An administrator needs a context most when the store cannot be written.
-    try? await store.update { try $0.record(context: request.node.rawValue, chain[0]) }
+    try? await store.update { try NodeReports.record(context: request.node.rawValue, chain[0], in: &$0) }
     return Issued(chain: chain, trust: authority.trust)
   }
 

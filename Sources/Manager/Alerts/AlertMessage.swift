@@ -131,7 +131,3 @@ extension AlertNotice {
     return lines.joined(separator: "\n")
   }
 }
-
-extension Timestamp {
-  var inWholeSeconds: String { Timestamp(seconds: wire.seconds).wire.rfc3339 }
-}

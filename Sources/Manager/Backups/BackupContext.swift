@@ -61,7 +61,7 @@ package struct BackupContext: Sendable {
       record.fail("on \(node): \(error)")
       logger.error("backup.failed", metadata: ["to": "\(destination.name)", "of": "\(subject)", "error": "\(error)"])
     }
-    try await store.update { [record] in try $0.report(record) }
+    try await store.update { [record] in try BackupRecords.report(record, in: &$0) }
     return record
   }
 }

@@ -22,7 +22,7 @@ struct BackupLoops: Sendable {
 
   private func align() async {
     await LeaderLoop("plan-backups", in: loops).run(wakingOn: .matching(\.affectsBackups)) {
-      try await store.update(in: loops.term) { try $0.alignBackups() }
+      try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
       return .done
     }
   }
@@ -38,7 +38,7 @@ struct BackupLoops: Sendable {
 
   private func collectRecords() async throws {
     // The end of a task can change what is covered, too.
-    try await store.update(in: loops.term) { try $0.alignBackups() }
+    try await store.update(in: loops.term) { try BackupRecords.alignBackups(in: &$0) }
     let before = store.view.backupRecords
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
@@ -73,7 +73,7 @@ struct BackupLoops: Sendable {
     for destination in store.view.backupDestinations {
       // A restore may need a snapshot that has expired, and takes no lock.
       if store.view.operations.contains(where: { $0.kind == .restoreBackup && !$0.isFinished }) { return }
-      guard store.view.isPruningDue(at: destination.id, now: store.now()) else { continue }
+      guard BackupPruning.isPruningDue(at: destination.id, now: store.now(), in: store.view) else { continue }
       try await BackupRepository(destination, context).prune()
     }
   }

@@ -7,11 +7,13 @@ enum BackupReports {
   static func store(_ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction) throws {
     let own = records.filter { transaction.view.volume(VolumeID($0.subject))?.nodeID == node }
     // A node may get its plan before the records exist, and does not repeat an acknowledged report.
-    if own.contains(where: { transaction.view.backupRecords[$0.id] == nil }) { try transaction.alignBackups() }
+    if own.contains(where: { transaction.view.backupRecords[$0.id] == nil }) {
+      try BackupRecords.alignBackups(in: &transaction)
+    }
     for record in own {
       // `backup run` may have stored the end of this attempt already.
       if record.isRunning, transaction.view.backupRecords[record.id]?.attemptedAt == record.attemptedAt { continue }
-      try transaction.report(record)
+      try BackupRecords.report(record, in: &transaction)
     }
   }
 }

@@ -44,7 +44,8 @@ package struct BackupRepository: Sendable {
       for part in Restic.Part.allCases {
         let restic = try context.restic(part, of: destination)
         let snapshots = try await restic.snapshots()
-        let expired = try context.store.view.expired(of: snapshots, at: destination.id, now: context.store.now())
+        let expired = try BackupPruning.expired(
+          of: snapshots, at: destination.id, now: context.store.now(), in: context.store.view)
         // A failed attempt may have forgotten snapshots and left their data.
         if expired.isEmpty, record.error.isEmpty { continue }
         try await restic.prune(forgetting: expired.map(\.id))

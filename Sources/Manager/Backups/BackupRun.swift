@@ -31,7 +31,7 @@ package struct BackupRun: Sendable {
 
   /// Reports one result for each item, and one for the state. The nodes work side by side.
   package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws {
-    try await context.store.update { try $0.alignBackups() }
+    try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
     try await withThrowingDiscardingTaskGroup { group in
       for case (let node?, let items) in Dictionary(grouping: items, by: \.volume.nodeID) {
         group.addTask { try await save(items, on: node, context, report) }
@@ -46,14 +46,14 @@ package struct BackupRun: Sendable {
   private func save(
     _ items: [BackupPlan.Item], on node: NodeID, _ context: BackupContext, _ report: BackupContext.Report
   ) async throws {
-    let plan = try context.store.view.backupPlan(of: items, to: destination, sealer: context.sealer)
+    let plan = try BackupPlans.backupPlan(of: items, to: destination, sealer: context.sealer, in: context.store.view)
     var open = items
     var reason = "node \(node) ended the backup early; see: warren backup list"
     do {
       for try await progress in try await context.operations(on: node).runBackup(plan) {
         if let result = progress.result {
           guard let index = open.firstIndex(where: { plan.blankRecord(of: $0).id == result.id }) else { continue }
-          try await context.store.update { try $0.report(result) }
+          try await context.store.update { try BackupRecords.report(result, in: &$0) }
           open.remove(at: index)
         }
         try await report(progress)

@@ -45,7 +45,7 @@ actor CertificateLoop {
   private func plan() async throws -> [StartedOrder] {
     if store.view.cluster?.ingress == nil, store.view.acmeAccount == nil { return [] }
     try await store.update(in: loops.term) {
-      try $0.reconcileCertificates(running: running, sealer: sealer, now: store.now())
+      try CertificateOrders.reconcileCertificates(running: running, sealer: sealer, now: store.now(), in: &$0)
     }
     let nodes = await connected()
     gate.observe(store.view, connected: nodes, after: Self.step)
@@ -53,7 +53,7 @@ actor CertificateLoop {
     if running.contains(where: { store.view.certificates[$0]?.isOrdering != true }) { return [] }
     let hasLego = client.isInstalled
     return try await store.update(in: loops.term) {
-      try $0.startOrders(proxiesAnswer: gate.isOpen, hasLego: hasLego, now: store.now())
+      try CertificateOrders.startOrders(proxiesAnswer: gate.isOpen, hasLego: hasLego, now: store.now(), in: &$0)
     }
   }
 
@@ -70,7 +70,9 @@ actor CertificateLoop {
     }
     // A certificate that is not stored would have to be ordered again.
     await LeaderLoop("store-certificate", of: order.certificate.name, in: loops, retryDelay: Self.step).run {
-      try await store.update(in: loops.term) { try $0.finish(order, with: result, now: store.now()) }
+      try await store.update(in: loops.term) {
+        try CertificateOrders.finish(order, with: result, now: store.now(), in: &$0)
+      }
       return .done
     }
     if Task.isCancelled { return }
@@ -109,7 +111,9 @@ actor CertificateLoop {
       return issued
     case .registered(let accountKey):
       let key = try P256.Signing.PrivateKey(pemRepresentation: accountKey)
-      try await store.update(in: loops.term) { try $0.setAccountKey(key, email: order.settings.email, sealer: sealer) }
+      try await store.update(in: loops.term) {
+        try CertificateOrders.setAccountKey(key, email: order.settings.email, sealer: sealer, in: &$0)
+      }
       throw OrderError(.interrupted)
     }
   }

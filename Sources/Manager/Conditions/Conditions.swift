@@ -16,7 +16,7 @@ enum Conditions {
   /// - Returns: the critical ones first.
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     let view = inputs.view
-    let silenced = Set(view.silences(at: inputs.now).map(\.subject))
+    let silenced = Set(AlertRules.silences(at: inputs.now, in: view).map(\.subject))
     let open = view.alertReceivers.flatMap(\.notices).filter { $0.endedAt == nil }.map(\.condition)
     let onsets = inputs.onsets.merging(open.map { ($0.id, $0.since) }, uniquingKeysWith: min)
     var conditions: [Condition] = []
@@ -79,12 +79,5 @@ extension Condition {
     if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
     return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
       || coversAll(stacks.map(ConditionSubject.stack))
-  }
-}
-
-extension Collection where Element: Comparable & CustomStringConvertible {
-  /// Sorted, and short enough for a summary.
-  var abridgedList: String {
-    sorted().prefix(8).map(\.description).joined(separator: ", ") + (count > 8 ? " and \(count - 8) more" : "")
   }
 }

@@ -41,7 +41,7 @@ enum NodeConditions {
     if !node.runtimeProblem.isEmpty {
       found.append(node.warning("runtime-down", "cannot use its container runtime", detail: node.runtimeProblem))
     }
-    if let problem = view.networkProblem(of: node) {
+    if let problem = AddressRules.networkProblem(of: node, in: view) {
       found.append(node.warning("outside-network", "is outside the cluster network", detail: problem))
     }
     if let broken = brokenPaths(of: node, in: view) { found.append(broken) }

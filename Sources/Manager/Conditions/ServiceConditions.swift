@@ -45,7 +45,7 @@ struct ServiceConditions {
 
   /// A dependency that fails has its own condition. One that is stopped has none.
   private func blocked() -> Condition? {
-    let stopped = view.blockers(of: service).filter { view.service(named: $0)?.isMeantToRun != true }
+    let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
     guard let first = stopped.first else { return nil }
     let text = "has not started: it waits for \(first), which is stopped"
     return condition("replicas-missing", .critical, text, [], next: "warren service start \(first)")
@@ -97,7 +97,7 @@ struct ServiceConditions {
       return condition("unhealthy", severity, text, unhealthy, next: listTasks)
     }
     guard let task = missing.first else { return slots.desired == 0 ? withoutNodes() : nil }
-    if task.awaitsVerification || !view.awaitedData(of: task).isEmpty {
+    if task.awaitsVerification || !ServiceSlots.awaitedData(of: task, in: view).isEmpty {
       return condition("waiting-for-data", severity, "waits for its data; \(count)", missing, next: listTasks)
     }
     let hasCrashed = task.crashes != nil && !task.couldNotStart && !task.wasStoppedByItsCheck
@@ -108,7 +108,7 @@ struct ServiceConditions {
 
   /// A global service has no pending task to show that its constraints match no node.
   private func withoutNodes() -> Condition? {
-    guard service.spec.mode == .global, view.eligibleNodes(for: service).isEmpty else { return nil }
+    guard service.spec.mode == .global, ServiceSlots.eligibleNodes(for: service, in: view).isEmpty else { return nil }
     return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
   }
 
@@ -123,11 +123,14 @@ struct ServiceConditions {
         "job-failed", .warning, "failed its last run: \(run.displayName)\(run.exitNote)", [run],
         since: failed.last?.meta.updatedAt, next: run.hasRun ? logs : listTasks)
     }
-    guard let run = runs.first, !run.status.state.isTerminal, view.unavailableNodes(for: run).isEmpty else {
+    guard let run = runs.first, !run.status.state.isTerminal, ServiceSlots.unavailableNodes(for: run, in: view).isEmpty
+    else {
       return nil
     }
     if run.isPlaced { return overrun(run) }
-    if run.status.message.isEmpty || view.awaitedData(of: run).contains(where: { $0.transfer != nil }) { return nil }
+    if run.status.message.isEmpty || ServiceSlots.awaitedData(of: run, in: view).contains(where: { $0.transfer != nil }) {
+      return nil
+    }
     return condition("job-waiting", .warning, "has a due run that fits no node", [run], next: listTasks)
   }
 

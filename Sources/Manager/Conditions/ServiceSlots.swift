@@ -19,7 +19,7 @@ struct ServiceSlots {
     for history in Dictionary(grouping: oldestFirst, by: \.displayName).values { add(history, in: view) }
     missing.sort { ($0.slot, $0.id) < ($1.slot, $1.id) }
     for run in view.runs(ofService: service.id) where !run.isOneOff && !run.status.state.isTerminal {
-      downNodes.formUnion(view.unavailableNodes(for: run).filter { $0.state == .down }.map(\.id))
+      downNodes.formUnion(Self.unavailableNodes(for: run, in: view).filter { $0.state == .down }.map(\.id))
     }
   }
 
@@ -34,7 +34,7 @@ struct ServiceSlots {
       ready += 1
       return
     }
-    let data = view.awaitedData(of: task)
+    let data = Self.awaitedData(of: task, in: view)
     // The node that it had to leave explains the gap only until the replacement fails by itself.
     let hasFailed = task.status.lastExit != nil || task.status.health?.state == .unhealthy
     let former = hasFailed || task.provenAt != nil ? nil : history.last { $0.id != task.id && $0.isPlaced }
@@ -60,28 +60,32 @@ extension ClusterService {
 
 extension StoreView {
   func isOnDownNode(_ task: ClusterTask) -> Bool { task.nodeID.flatMap(node)?.state == .down }
+}
 
+extension ServiceSlots {
   /// The workers that meet its constraints, whatever their state.
-  func eligibleNodes(for service: ClusterService) -> [ClusterNode] {
+  static func eligibleNodes(for service: ClusterService, in view: StoreView) -> [ClusterNode] {
     let constraints = service.spec.task.placement.constraints.compactMap { try? Constraint(parsing: $0) }
-    return nodes.filter { node in node.roles.contains(.worker) && constraints.allSatisfy { $0.matches(node) } }
+    return view.nodes.filter { node in node.roles.contains(.worker) && constraints.allSatisfy { $0.matches(node) } }
   }
 
   /// The nodes whose outage or drain holds up a job's run.
-  func unavailableNodes(for run: ClusterTask) -> [ClusterNode] {
-    let needed = ([run.nodeID] + awaitedData(of: run).map(\.nodeID)).compactMap { $0.flatMap(node) }
-    guard needed.isEmpty, let service = service(run.serviceID) else { return needed.filter { $0.state == .down } }
-    let eligible = eligibleNodes(for: service)
+  static func unavailableNodes(for run: ClusterTask, in view: StoreView) -> [ClusterNode] {
+    let needed = ([run.nodeID] + awaitedData(of: run, in: view).map(\.nodeID)).compactMap { $0.flatMap(view.node) }
+    guard needed.isEmpty, let service = view.service(run.serviceID) else { return needed.filter { $0.state == .down } }
+    let eligible = eligibleNodes(for: service, in: view)
     return eligible.allSatisfy { $0.state == .down || $0.availability == .drain } ? eligible : []
   }
 
   /// The volumes and paths that keep a pending task from being placed.
-  func awaitedData(of task: ClusterTask) -> [ClusterVolume] {
-    guard task.status.state == .pending, let service = service(task.serviceID) else { return [] }
+  static func awaitedData(of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
+    guard task.status.state == .pending, let service = view.service(task.serviceID) else { return [] }
     let names = service.volumeNames(ofSlot: task.slot)
-    return volumes.filter { volume in
+    return view.volumes.filter { volume in
       let isLocked = volume.transfer != nil || volume.hold != nil
-      guard isLocked || task.slot > 0 && volume.nodeID.map({ node($0)?.state != .ready }) == true else { return false }
+      guard isLocked || task.slot > 0 && volume.nodeID.map({ view.node($0)?.state != .ready }) == true else {
+        return false
+      }
       if volume.isPath {
         return volume.hasUser(task.serviceName, slot: task.slot) || volume.hasUser(task.serviceName, slot: 0)
       }

@@ -3,67 +3,71 @@ import ClusterStore
 import Orchestration
 
 /// Gives the pins and the data of 0.2.0 their records. Nothing moves, and no task is restarted.
-extension StoreTransaction {
+enum DataAdoption {
   /// Does nothing for a service that has them.
-  mutating func adoptData(of id: ServiceID) throws {
-    guard let service = view.service(id), view.supports(.dataRecords) else { return }
-    let tasks = view.tasks(ofService: id).filter { $0.desiredState == .running && $0.isPlaced }
+  static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
+    guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
+    let tasks = transaction.view.tasks(ofService: id).filter { $0.desiredState == .running && $0.isPlaced }
     for task in tasks.sorted(by: { $0.slot < $1.slot }) where task.paths.isEmpty {
-      try adoptPaths(of: task, service.spec)
+      try adoptPaths(of: task, service.spec, in: &transaction)
     }
     // A slot that is scaled away, or waits for its node, has only its pin.
     for (slot, node) in service.pins.sorted(by: { $0.key < $1.key }) where !tasks.contains(where: { $0.slot == slot }) {
       for path in service.spec.task.writtenPaths
-      where PathRecords(view.volumes).claims(of: service.spec.name, slot: slot, on: path).isEmpty {
-        try adopt(path, on: node, slot: slot, service.spec, hasData: true)
+      where PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: slot, on: path).isEmpty {
+        try adopt(path, on: node, slot: slot, service.spec, hasData: true, in: &transaction)
       }
     }
-    for data in MountResolver(view).data(of: service) {
-      guard var volume = view.volume(data.record.id), !volume.isPath, volume.usedAt == nil else { continue }
+    for data in MountResolver(transaction.view).data(of: service) {
+      guard var volume = transaction.view.volume(data.record.id), !volume.isPath, volume.usedAt == nil else { continue }
       volume.addUser(ClusterVolume.User(service.spec))
       let isCopy = service.spec.task.container.mount(at: data.target)?.noCopy == true
       if volume.origin == nil, volume.hasData { volume.origin = volume.guessedOrigin(isMountedAsCopy: isCopy) }
-      try put(volume)
+      try transaction.put(volume)
     }
   }
 
   /// Recognises the copy of a relative path whose services are gone.
-  mutating func adoptCopy(_ id: VolumeID) throws {
-    guard var volume = view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
+  static func adoptCopy(_ id: VolumeID, in transaction: inout StoreTransaction) throws {
+    guard var volume = transaction.view.volume(id), volume.origin == nil, volume.usedAt == nil else { return }
     volume.origin = volume.guessedOrigin(isMountedAsCopy: false)
-    try put(volume)
+    try transaction.put(volume)
   }
 
   /// A client of 0.2.0 sends a relative path as an absolute one, and holds its service on the node by a constraint.
-  mutating func markRelativePaths(of spec: ServiceSpec) throws {
+  static func markRelativePaths(of spec: ServiceSpec, in transaction: inout StoreTransaction) throws {
     for path in spec.task.writtenPaths {
-      for var record in PathRecords(view.volumes)[path] where record.hasUser(spec.name) && record.origin == nil {
+      for var record in PathRecords(transaction.view.volumes)[path]
+      where record.hasUser(spec.name) && record.origin == nil {
         record.origin = spec.originOfBoundPath
-        try put(record)
+        try transaction.put(record)
       }
     }
   }
 
-  private mutating func adoptPaths(of task: ClusterTask, _ spec: ServiceSpec) throws {
+  private static func adoptPaths(of task: ClusterTask, _ spec: ServiceSpec, in transaction: inout StoreTransaction)
+    throws
+  {
     guard let node = task.nodeID else { return }
     var task = task
     let hasRun = task.status.state >= .starting || task.status.lastExit.map { $0.code >= 0 } == true
     for mount in task.spec.writableBinds {
       guard let path = mount.dataPath else { continue }
-      let record = try adopt(path, on: node, slot: task.slot, spec, hasData: hasRun)
+      let record = try adopt(path, on: node, slot: task.slot, spec, hasData: hasRun, in: &transaction)
       task.paths.append(VolumeBinding(record, at: mount.target, pins: mount.createsSource))
     }
-    try put(task)
+    try transaction.put(task)
   }
 
   @discardableResult
-  private mutating func adopt(
-    _ path: String, on node: NodeID, slot: Int, _ spec: ServiceSpec, hasData: Bool
+  private static func adopt(
+    _ path: String, on node: NodeID, slot: Int, _ spec: ServiceSpec, hasData: Bool,
+    in transaction: inout StoreTransaction
   ) throws -> ClusterVolume {
-    var record = try claim(path, on: node, for: ClusterVolume.User(spec, slot: slot))
+    var record = try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec, slot: slot), in: &transaction)
     record.hasData = record.hasData || hasData
     record.origin = record.origin ?? spec.originOfBoundPath
-    try put(record)
+    try transaction.put(record)
     return record
   }
 }

@@ -62,7 +62,7 @@ package struct DataPlan: Sendable {
   private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
     for service in ids.compactMap(transaction.view.service)
     where service.spec != transaction.base.service(service.id)?.spec {
-      try transaction.view.checkVolumes(of: service)
+      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
     }
   }
 
@@ -86,7 +86,7 @@ package struct DataPlan: Sendable {
         let isHeld = transaction.view.tasks(using: [record]).contains {
           $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running
         }
-        if let advice = transaction.view.lossAdvice(for: record) {
+        if let advice = StandbyGuards.lossAdvice(for: record, in: transaction.view) {
           let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
           findings.append(record.finding(.dataMissing, text))
           continue
@@ -97,7 +97,7 @@ package struct DataPlan: Sendable {
           findings.append(record.finding(.dataMissing, text))
           continue
         }
-        try transaction.stopUsers(of: [record], now: now)
+        try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
         record.dataID = VolumeID.random().rawValue
         record.hasData = false
         try transaction.put(record)
@@ -118,7 +118,7 @@ extension DataPlan {
     to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
   ) throws -> [Finding] {
     var plan = self
-    if releasingPins { plan.abandoned = try transaction.releasePaths(of: id, now: now) }
+    if releasingPins { plan.abandoned = try PathClaims.releasePaths(of: id, now: now, in: &transaction) }
     if transaction.base.service(id)?.revision == transaction.view.service(id)?.revision { plan.remakesPaths = false }
     let findings = try plan.apply(to: [id], in: &transaction)
     let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
@@ -127,7 +127,7 @@ extension DataPlan {
 
   /// Forgets a path, so that its users start on another node. The files stay where they are.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
-    if record.hold == .lost { return [try transaction.releaseLost(path: record, now: now)] }
+    if record.hold == .lost { return [try DataRelocation.releaseLost(path: record, now: now, in: &transaction)] }
     if let origin = record.origin {
       let path = origin.path.isEmpty ? "PATH" : origin.path
       throw WarrenError(
@@ -136,7 +136,7 @@ extension DataPlan {
           + "to give it up, deploy from the machine that has what it should hold, with --use-local \(path)")
     }
     let users = transaction.view.volumeUsers()[record.id] ?? []
-    try transaction.stopUsers(of: [record], now: now)
+    try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
     try transaction.remove(record)
     var ids: [ServiceID] = []
     for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
@@ -154,7 +154,9 @@ extension DataPlan {
     plan.abandoned = Set([record.nodeID].compactMap(\.self))
     plan.remakesPaths = false
     let findings = try plan.apply(to: ids, in: &transaction)
-    for service in ids.compactMap(transaction.view.service) { try transaction.view.checkVolumes(of: service) }
+    for service in ids.compactMap(transaction.view.service) {
+      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
+    }
     return findings.filter { $0.kind != .dataKept }
   }
 }

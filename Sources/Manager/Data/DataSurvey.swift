@@ -114,18 +114,18 @@ extension VolumeCopier {
   }
 }
 
-extension StoreView {
+extension DataSurvey {
   /// The paths that a plan for these services asks the nodes about; nil when it has nothing to ask them.
-  package func pathsToSurvey(for specs: [ServiceSpec]) -> Set<String>? {
-    guard supports(.dataRecords) else { return nil }
+  package static func pathsToSurvey(for specs: [ServiceSpec], in view: StoreView) -> Set<String>? {
+    guard view.supports(.dataRecords) else { return nil }
     let mounts = specs.flatMap(\.task.container.mounts)
     var paths = Set(mounts.compactMap(\.dataPath))
     // Any image may have a VOLUME whose data is newer than a restored store.
-    if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }), cluster?.restoration == nil { return nil }
+    if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }), view.cluster?.restoration == nil { return nil }
     let names = Set(specs.map { $0.name.lowercased() })
     let stacks = Set(specs.compactMap(\.stack))
     let sources = Set(mounts.map { $0.source.lowercased() })
-    for volume in volumes {
+    for volume in view.volumes {
       guard let path = volume.hostPath else { continue }
       let isUsed = volume.lastUsers.contains { names.contains($0.service.lowercased()) || stacks.contains($0.stack) }
       if isUsed || sources.contains(volume.name.lowercased()) { paths.insert(path) }
@@ -134,12 +134,12 @@ extension StoreView {
   }
 
   /// For a rollback to any of the service's templates.
-  package func pathsToSurvey(forRollbackOf service: ClusterService) -> Set<String>? {
+  package static func pathsToSurvey(forRollbackOf service: ClusterService, in view: StoreView) -> Set<String>? {
     pathsToSurvey(
       for: service.revisions.map { revision in
         var spec = service.spec
         spec.task = revision.task
         return spec
-      })
+      }, in: view)
   }
 }

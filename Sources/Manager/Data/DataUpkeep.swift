@@ -32,9 +32,11 @@ struct DataUpkeep: Sendable {
   private func adopt() async throws -> LeaderLoop.Next {
     let view = store.view
     guard view.supports(.dataRecords) else { return .done }
-    for id in view.servicesToAdopt() { try await context.update { try $0.adoptData(of: id) } }
+    for id in Self.servicesToAdopt(in: view) {
+      try await context.update { try DataAdoption.adoptData(of: id, in: &$0) }
+    }
     for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
-      try await context.update { try $0.adoptCopy(volume.id) }
+      try await context.update { try DataAdoption.adoptCopy(volume.id, in: &$0) }
     }
     return .done
   }
@@ -47,12 +49,12 @@ struct DataUpkeep: Sendable {
     let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
     let repair = RecordRepair(
       survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
-    for subject in store.view.subjectsOfRepair() {
+    for subject in Self.subjectsOfRepair(in: store.view) {
       for finding in try await context.update({ try repair.repair(subject, in: &$0) }) {
         loops.logger.notice("data.found", metadata: ["finding": "\(finding.text)"])
       }
     }
-    while try await !context.update({ try $0.endVerification() }) {}
+    while try await !context.update({ try Self.endVerification(in: &$0) }) {}
     return .done
   }
 
@@ -76,50 +78,55 @@ struct DataUpkeep: Sendable {
     let view = store.view
     var isDone = true
     for volume in view.volumes where volume.disposal != nil {
-      guard view.isDisposable(volume), await context.nodes.dispose(of: volume, in: view, now: store.now()) else {
+      guard Self.isDisposable(volume, in: view), await context.nodes.dispose(of: volume, in: view, now: store.now())
+      else {
         isDone = false
         continue
       }
       try await context.update { transaction in
         guard let current = transaction.view.volume(volume.id), current.dataID == volume.dataID else { return }
-        try transaction.discard(current, now: store.now())
+        try VolumeRecords.discard(current, now: store.now(), in: &transaction)
       }
     }
     return isDone ? .done : .again(after: Self.retryDelay)
   }
 }
 
-extension StoreView {
-  func servicesToAdopt() -> [ServiceID] {
-    let unmarked = volumes.filter { $0.lastUsers.isEmpty && $0.hasData }
+extension DataUpkeep {
+  static func servicesToAdopt(in view: StoreView) -> [ServiceID] {
+    let unmarked = view.volumes.filter { $0.lastUsers.isEmpty && $0.hasData }
     let owners = Set(unmarked.compactMap { $0.owner?.serviceID })
-    return services.filter { service in
-      let hasUnrecorded = tasks(ofService: service.id).contains { $0.paths.isEmpty && !$0.spec.writtenPaths.isEmpty }
+    return view.services.filter { service in
+      let hasUnrecorded = view.tasks(ofService: service.id).contains {
+        $0.paths.isEmpty && !$0.spec.writtenPaths.isEmpty
+      }
       return hasUnrecorded || !service.pins.isEmpty || owners.contains(service.id)
         || !unmarked.isEmpty && !service.volumeSources.isEmpty
     }.map(\.id).sorted()
   }
 
-  func isDisposable(_ volume: ClusterVolume) -> Bool { volume.transfer == nil && volumeUsers()[volume.id] == nil }
-
-  func subjectsOfRepair() -> [RecordRepair.Subject] {
-    volumes.map(\.id).sorted().map { .volume($0) } + services.map(\.id).sorted().map { .service($0) } + [.rest]
+  static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
+    volume.transfer == nil && view.volumeUsers()[volume.id] == nil
   }
-}
 
-extension StoreTransaction {
+  static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
+    view.volumes.map(\.id).sorted().map { .volume($0) } + view.services.map(\.id).sorted().map { .service($0) } + [
+      .rest
+    ]
+  }
+
   /// Lets the tasks start that have waited for it, as many as fit one log entry.
   /// - Returns: false when more are left.
-  mutating func endVerification() throws -> Bool {
+  static func endVerification(in transaction: inout StoreTransaction) throws -> Bool {
     var budget = TransactionBudget()
-    for var task in view.tasks where task.awaitsVerification {
+    for var task in transaction.view.tasks where task.awaitsVerification {
       guard budget.take(task) else { return false }
       task.awaitsVerification = false
-      try put(task)
+      try transaction.put(task)
     }
-    guard var cluster = view.cluster else { return true }
+    guard var cluster = transaction.view.cluster else { return true }
     cluster.verifiesData = false
-    try put(cluster)
+    try transaction.put(cluster)
     return true
   }
 }

@@ -41,10 +41,10 @@ package struct PathChoice: Error, CustomStringConvertible {
       }
       other.removeUser(service, slot: slot == 0 ? nil : slot)
       try transaction.put(other)
-      try transaction.unpin([service], from: old)
+      try PathClaims.unpin([service], from: old, in: &transaction)
     }
     let user = ClusterVolume.User(service: service, stack: existing?.spec.stack ?? "", slot: slot)
-    return try transaction.claim(path, on: node, for: user, survey).id
+    return try PathClaims.claim(path, on: node, for: user, survey, in: &transaction).id
   }
 }
 

@@ -86,7 +86,7 @@ struct PathPlacement {
     let missing = survey.nodes(where: path, is: .missing)
     guard let usable = missing.first(where: { spec.allows($0, in: view) }) else { return }
     let reason: String
-    if let silent = survey.silent.filter({ spec.allows($0, in: view) }).min() {
+    if let silent = survey.silent.filter { spec.allows($0, in: view) }.min() {
       reason = "node \(silent) could not be asked; nothing was changed; start that node"
     } else if let other = (survey.nodes(where: path, is: .hasContent) + survey.nodes(where: path, is: .empty)).first {
       reason = "its constraints or relative paths exclude node \(other), which has it; nothing was changed; change them"
@@ -112,9 +112,9 @@ struct PathPlacement {
       let view = transaction.view
       guard var record = view.volume(id), let node = record.nodeID, view.node(node) == nil else { continue }
       if let new = survey.successor(of: record, in: transaction) {
-        findings.append(try transaction.relocate(record, to: new, now: plan.now))
+        findings.append(try PathClaims.relocate(record, to: new, now: plan.now, in: &transaction))
       } else if !record.hasData, record.origin == nil {
-        try transaction.unpin(record.lastUsers.map(\.service), from: node)
+        try PathClaims.unpin(record.lastUsers.map(\.service), from: node, in: &transaction)
         record.nodeID = nil
         if record.isPath { try transaction.remove(record) } else { try transaction.put(record) }
       }
@@ -149,7 +149,7 @@ struct PathPlacement {
           findings.append(record.leftBehind(by: name))
         }
         record.removeUser(name)
-        try transaction.unpin([name], from: node)
+        try PathClaims.unpin([name], from: node, in: &transaction)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
         record.removeUser(name, slot: 0)
         record.addUser(ClusterVolume.User(service.spec, slot: 1))
@@ -176,7 +176,8 @@ struct PathPlacement {
         findings += excludedFiles(in: path, of: spec, in: view)
         continue
       }
-      let record = try transaction.claim(path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey)
+      let record = try PathClaims.claim(
+        path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey, in: &transaction)
       for var other in own.dropFirst() {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
@@ -238,7 +239,7 @@ struct PathPlacement {
   ) -> NodeID? {
     // The first deploy of a cluster turns its network on only afterwards.
     var scratch = StoreTransaction(base: view)
-    _ = try? scratch.admitNodesToNetwork()
+    _ = try? AddressRules.admitNodesToNetwork(in: &scratch)
     func fitting(_ service: ClusterService) -> [NodeID] {
       Scheduler.nodes(fitting: service, beside: view.tasks, nodes: scratch.view.nodes, now: plan.now)
     }

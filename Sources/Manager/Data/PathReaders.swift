@@ -23,7 +23,9 @@ struct PathReaders {
         record.removeUser(spec.name)
         try transaction.put(record)
       }
-      for node in claimed { try transaction.claim(path, on: node, for: ClusterVolume.User(spec), plan.survey) }
+      for node in claimed {
+        try PathClaims.claim(path, on: node, for: ClusterVolume.User(spec), plan.survey, in: &transaction)
+      }
       if !claimed.isEmpty { possible = Set(claimed) }
       guard let source = sources.first else { continue }
       let running = transaction.view.tasks(ofService: service.id).filter {

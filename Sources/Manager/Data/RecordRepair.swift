@@ -133,7 +133,7 @@ struct RecordRepair {
     let isOfOtherNode = record.name != ofNode && (record.name.contains("@") || view.volume(named: ofNode) != nil)
     if isOfOtherNode, found.copy.dataID == record.dataID, record.nodeID != nil { return [] }
     record.usedAt = found.copy.usedAt
-    try transaction.repoint(record, to: found.copy.dataID, on: found.node, now: now)
+    try VolumeRecords.repoint(record, to: found.copy.dataID, on: found.node, now: now, in: &transaction)
     record.nodeID = found.node
     let text =
       "node \(found.node) has the newest data of volume \(record.name), which the cluster did not know; it is used"
@@ -206,7 +206,7 @@ struct RecordRepair {
         })
       else { continue }
       record.owner?.isSuperseded = false
-      try transaction.makeCurrent(record, data: record.dataID, on: node, now: now)
+      try VolumeRecords.makeCurrent(record, data: record.dataID, on: node, now: now, in: &transaction)
       let text = "node \(node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
       findings.append(record.finding(.dataFound, text))
     }
@@ -233,7 +233,7 @@ struct RecordRepair {
         serviceID: service.id, serviceName: service.spec.name, slot: owner.slot, target: owner.target)
       record.usedAt = found.copy.usedAt
       record.addUser(ClusterVolume.User(service.spec))
-      try transaction.makeCurrent(record, data: found.copy.dataID, on: found.node, now: now)
+      try VolumeRecords.makeCurrent(record, data: found.copy.dataID, on: found.node, now: now, in: &transaction)
       record.nodeID = found.node
       let text = "node \(found.node) has the newest data of \(owner.target) of \(service.spec.name); it is used"
       findings.append(record.finding(.dataFound, text))

@@ -19,28 +19,3 @@ package struct ResolvedPath: Sendable {
   /// Empty for all of the record's directory.
   package let subpath: String
 }
-
-extension Deploy.Service {
-  /// Turns the mounts of an earlier deploy back into relative paths, where those are other directories by now.
-  mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
-    let constraints = spec.task.placement.constraints
-    let former = view.volumes.filter { record in
-      record.labels[RelativePaths.formerLabel] != nil && record.kind == .absolutePath
-        && record.lastUsers.contains { $0.stack == stack }
-        && constraints.contains(RelativePaths.constraint + (record.nodeID?.rawValue ?? ""))
-    }
-    for mount in spec.task.container.mounts {
-      guard let path = mount.dataPath,
-        let record = former.filter({ path.isWithin($0.path) }).max(by: { $0.path < $1.path }),
-        let relative = record.labels[RelativePaths.formerLabel], let node = record.nodeID,
-        view.volumes.contains(where: { $0.origin == .init(project: stack, path: relative) })
-      else { continue }
-      let origin = ClusterVolume.Origin(project: stack, path: relative + path.dropFirst(record.path.count))
-      relativeMounts.append(RelativeMount(target: mount.target, origin: origin))
-      let isStillHeld = spec.task.container.mounts.compactMap(\.dataPath).contains { other in
-        view.volumes.contains { $0.kind == .relativePath && $0.nodeID == node && other.isWithin($0.path) }
-      }
-      if !isStillHeld { spec.task.placement.constraints.removeAll { $0 == RelativePaths.constraint + node.rawValue } }
-    }
-  }
-}

@@ -29,11 +29,14 @@ struct RelativePaths {
   init(plan: DataPlan) { self.plan = plan }
 
   /// Rewrites the services' relative mounts.
-  mutating func resolve(_ services: inout [Deploy.Service], in transaction: inout StoreTransaction) throws {
-    uses = services.enumerated().flatMap { index, service in
-      service.relativeMounts.compactMap { mount in
-        service.spec.task.container.mount(at: mount.target).map {
-          Use(service: index, spec: service.spec, mount: mount, source: $0.source.normalisedPath)
+  /// - Parameter mounts: in the order of the specs.
+  mutating func resolve(_ specs: inout [ServiceSpec], mounts: [[RelativeMount]], in transaction: inout StoreTransaction)
+    throws
+  {
+    uses = specs.enumerated().flatMap { index, spec in
+      mounts[index].compactMap { mount in
+        spec.task.container.mount(at: mount.target).map {
+          Use(service: index, spec: spec, mount: mount, source: $0.source.normalisedPath)
         }
       }
     }
@@ -45,18 +48,18 @@ struct RelativePaths {
     for use in known + uses.filter({ lookup.find(for: $0, in: view) == nil }) {
       if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
         // It is not among the resolved paths, because the client must send no files into another project's data.
-        rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+        rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
         continue
       }
-      let spec = services[use.service].spec
+      let spec = specs[use.service]
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
-      resolved += rewrite(use, as: record, subpath: subpath, in: &services[use.service].spec)
+      resolved += rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
       for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
         let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"
         let text = "\(use.text) does not show the data of \(other.origin?.project ?? ""), which is \(other.placeText)"
         findings.append(other.finding(.dataLeftBehind, "\(text); \(advice)"))
       }
-      if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &services[use.service].spec, transaction.view) }
+      if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &specs[use.service], transaction.view) }
     }
   }
 
@@ -82,7 +85,7 @@ struct RelativePaths {
       return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
     }
     if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
-      findings.append(try transaction.relocate(record, to: node, now: plan.now))
+      findings.append(try PathClaims.relocate(record, to: node, now: plan.now, in: &transaction))
       record.nodeID = node
     }
     if subpath.isEmpty, record.origin != use.origin {
@@ -150,7 +153,7 @@ struct RelativePaths {
       let text = "\(record.placeText) is left behind; to get it back, mount it on that node again"
       findings.append(record.finding(.dataLeftBehind, text))
     }
-    try transaction.unpin(users, from: node)
+    try PathClaims.unpin(users, from: node, in: &transaction)
     let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
     guard twins.isEmpty else { return try transaction.remove(record) }
     var record = record

@@ -75,7 +75,9 @@ extension Dispatcher {
       }
     }
     let shared = events.flatMap(\.changes).compactMap { NetworkChange($0, in: view) }
-    let catalog = sessions.values.contains(where: \.hasCatalog) ? view.catalogChanges(events.flatMap(\.changes)) : Changes()
+    let catalog =
+      sessions.values.contains(where: \.hasCatalog)
+      ? CatalogProjection.catalogChanges(events.flatMap(\.changes), in: view) : Changes()
     for node in shared.isEmpty && catalog.isEmpty ? Array(changes.keys) : Array(sessions.keys) {
       sessions[node]?.send(changes[node], shared: shared, catalog: catalog, until: last, of: node, in: view)
     }

@@ -66,7 +66,7 @@ struct StatusReport {
     var budget = TransactionBudget()
     for (position, report) in reports.enumerated() {
       guard let task = transaction.view.task(report.update.taskID), task.nodeID == report.node else { continue }
-      let volumes = transaction.view.volumes(after: report.update.status, of: task)
+      let volumes = VolumeUsage.volumes(after: report.update.status, of: task, in: transaction.view)
       guard budget.take(nil, volumes: volumes, service: nil) else { return position }
       for volume in volumes { try transaction.put(volume) }
       switch task.after(report: report.update.status, at: now) {

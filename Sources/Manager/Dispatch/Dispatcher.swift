@@ -149,7 +149,7 @@ package actor Dispatcher {
     }
     guard let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() else { return }
     do {
-      try await store.update { try $0.record(faults, of: node.id) }
+      try await store.update { try NodeReports.record(faults, of: node.id, in: &$0) }
     } catch let error as WarrenError where error.code == .resourceExhausted {
       // The report of a full disk must not cost the worker its session.
       logger.warning("node.faults-not-stored", metadata: ["node": "\(node.id)", "reason": "\(error)"])

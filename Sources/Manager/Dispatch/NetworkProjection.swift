@@ -38,18 +38,19 @@ struct NetworkChange {
   }
 }
 
-extension StoreView {
+/// What a node has to know of its networks.
+enum NetworkProjection {
   /// The whole view of the cluster network. Empty while that is off.
-  func networkRecords(reach: IngressReach) -> [NetworkRecord] {
-    guard let range = cluster?.networkRecord else { return [] }
-    let members = services.compactMap(\.networkRecord) + tasks.compactMap(\.networkRecord)
-    return [range] + nodes.compactMap(\.networkRecord) + networks.compactMap(\.networkRecord) + reach.records
+  static func networkRecords(reach: IngressReach, in view: StoreView) -> [NetworkRecord] {
+    guard let range = view.cluster?.networkRecord else { return [] }
+    let members = view.services.compactMap(\.networkRecord) + view.tasks.compactMap(\.networkRecord)
+    return [range] + view.nodes.compactMap(\.networkRecord) + view.networks.compactMap(\.networkRecord) + reach.records
       + members.map(reach.extend)
   }
 
   /// The networks that the node has tasks in.
-  func networks(of node: NodeID, reach: IngressReach) -> Set<String> {
-    let live = tasks(onNode: node).filter { $0.address != nil && !$0.status.state.isTerminal }
+  static func networks(of node: NodeID, reach: IngressReach, in view: StoreView) -> Set<String> {
+    let live = view.tasks(onNode: node).filter { $0.address != nil && !$0.status.state.isTerminal }
     return Set(live.flatMap { $0.spec.memberships.map(\.name) + reach.networks(of: $0.serviceID) })
   }
 }

@@ -50,15 +50,17 @@ struct WorkerSession {
     assignment.ingress.updated = ingress.records(of: node, in: view)
     sentIngress = Set(assignment.ingress.updated)
     let hasNetworks = (view.node(node)?.description.featureLevel ?? .base) >= .networks
-    networks = hasNetworks ? view.networks(of: node, reach: reach) : nil
+    networks = hasNetworks ? NetworkProjection.networks(of: node, reach: reach, in: view) : nil
     if let networks {
-      assignment.network.updated = view.networkRecords(reach: reach).filter { $0.isVisible(in: networks) }
+      assignment.network.updated = NetworkProjection.networkRecords(reach: reach, in: view).filter {
+        $0.isVisible(in: networks)
+      }
     }
-    hasCatalog = view.needsCatalog(node)
-    if hasCatalog { assignment.catalog.updated = view.catalogRecords }
-    sentPlans = view.backupPlans(of: node, sealer: sealer)
+    hasCatalog = CatalogProjection.needsCatalog(node, in: view)
+    if hasCatalog { assignment.catalog.updated = CatalogProjection.catalogRecords(in: view) }
+    sentPlans = BackupPlans.backupPlans(of: node, sealer: sealer, in: view)
     assignment.backups.updated = sentPlans
-    sentStandbys = view.standbyPlans(of: node, sealer: sealer, sent: sentStandbys)
+    sentStandbys = StandbyPlanner.standbyPlans(of: node, sealer: sealer, sent: sentStandbys, in: view)
     assignment.standbys.updated = sentStandbys
     send(assignment)
   }
@@ -70,7 +72,7 @@ struct WorkerSession {
     _ changes: NodeChanges?, shared: [NetworkChange], catalog: Changes<CatalogRecord>, until index: LogIndex, of node: NodeID, in view: StoreView
   ) {
     // A node gets and loses the catalog as a whole, with the rest of its state.
-    if changes != nil, hasCatalog != view.needsCatalog(node) { return sendAll(view, of: node) }
+    if changes != nil, hasCatalog != CatalogProjection.needsCatalog(node, in: view) { return sendAll(view, of: node) }
     toldUntil = max(toldUntil, index)
     var assignment = Assignment()
     if let networks {
@@ -80,14 +82,14 @@ struct WorkerSession {
     if let changes {
       assignment.tasks = Changes(updated: changes.updated.values.sorted { $0.id < $1.id }, removed: changes.removed.sorted())
       for (index, task) in assignment.tasks.updated.enumerated() {
-        assignment.tasks.updated[index].lingers = view.lingers(task, reach: reach)
+        assignment.tasks.updated[index].lingers = CatalogProjection.lingers(task, reach: reach, in: view)
       }
       let hasCredentials = changes.updated.values.contains { !$0.sealedVolumes.isEmpty }
       if !view.secrets.isEmpty || !granted.isEmpty || hasCredentials {
         assignment.secrets = grant(NodeState(of: node, in: view).secrets, view)
       }
       assignment.tasks.updated = readable(assignment.tasks.updated, by: node, in: view)
-      join(view.networks(of: node, reach: reach), view, adding: &assignment.network)
+      join(NetworkProjection.networks(of: node, reach: reach, in: view), view, adding: &assignment.network)
     }
     leftNetworks = leftNetworks.filter { $0.value > index }
     if assignment != Assignment() { send(assignment) }
@@ -95,7 +97,7 @@ struct WorkerSession {
 
   /// Sends the standby plans that have changed.
   mutating func sendStandbyPlans(_ view: StoreView, of node: NodeID) {
-    let plans = view.standbyPlans(of: node, sealer: sealer, sent: sentStandbys)
+    let plans = StandbyPlanner.standbyPlans(of: node, sealer: sealer, sent: sentStandbys, in: view)
     if plans == sentStandbys { return }
     var assignment = Assignment()
     assignment.standbys.updated = plans.filter { !sentStandbys.contains($0) }
@@ -106,7 +108,7 @@ struct WorkerSession {
 
   /// Sends the backup plans that have changed.
   mutating func sendBackupPlans(_ view: StoreView, of node: NodeID) {
-    let plans = view.backupPlans(of: node, sealer: sealer)
+    let plans = BackupPlans.backupPlans(of: node, sealer: sealer, in: view)
     if plans == sentPlans { return }
     var assignment = Assignment()
     assignment.backups.updated = plans.filter { !sentPlans.contains($0) }
@@ -136,7 +138,9 @@ struct WorkerSession {
     guard let old = networks, old != new else { return }
     networks = new
     for name in old.subtracting(new) { leftNetworks[name] = view.index }
-    let differing = view.networkRecords(reach: reach).filter { $0.isVisible(in: old) != $0.isVisible(in: new) }
+    let differing = NetworkProjection.networkRecords(reach: reach, in: view).filter {
+      $0.isVisible(in: old) != $0.isVisible(in: new)
+    }
     // A worker applies removals first.
     changes.updated = changes.updated.filter { $0.isVisible(in: new) } + differing.filter { $0.isVisible(in: new) }
     changes.removed += differing.filter { !$0.isVisible(in: new) }.map(\.id)

@@ -13,7 +13,9 @@ struct DirectCopy {
     try await sync(isFinal: false)
     // A job that has started meanwhile would make the lock fail, and waste the copy.
     let store = context.store
-    while store.view.isReady(group.primary), let run = store.view.run(using: store.view.volumes(of: group)) {
+    while store.view.isReady(group.primary),
+      let run = VolumeLocks.run(using: store.view.volumes(of: group), in: store.view)
+    {
       context.activity.report(CopyProgress("waiting for a run of \(run.serviceName)"), of: id)
       try await context.clock.sleep(for: .seconds(1))
     }

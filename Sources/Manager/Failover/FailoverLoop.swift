@@ -60,7 +60,7 @@ struct FailoverLoop: Sendable {
       guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
       try await context.update { transaction in
         try transaction.check(group)
-        _ = try transaction.startFailover(request, of: name)
+        _ = try FailoverPlan.start(request, of: name, in: &transaction)
       }
       loops.logger.warning("failover.begun", metadata: ["volume": "\(name)", "to": "\(plan.target)"])
       return nil

@@ -83,6 +83,29 @@ package struct FailoverPlan: Sendable {
   private static func refusal(_ volumes: [ClusterVolume], _ reason: String) -> WarrenError {
     WarrenError(.failedPrecondition, "volume \(volumes.map(\.name).abridgedList) cannot fail over; \(reason)")
   }
+
+  /// Unless it is a switchover, this also commits the intent to promote, which ends the primary's lease.
+  /// - Returns: the failover that is under way, if there is one.
+  package static func start(_ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction) throws
+    -> OperationID
+  {
+    if let running = transaction.view.unfinishedFailover(of: StandbyGroupID(request.group)) { return running.id }
+    let plan = try FailoverPlan(request, in: transaction.view)
+    var operation = ClusterOperation(id: .random(), .failOver(request), subject: name)
+    operation.targetNode = plan.target
+    operation.volumes = plan.volumes.map(\.name)
+    var group = plan.group
+    if plan.isSwitchover {
+      for volume in plan.volumes { try volume.requireUnlocked() }
+      try VolumeLocks.requireNoRun(using: plan.volumes, toBe: "switched over", in: transaction.view)
+      try Operations.requireNone(copying: operation.volumes, in: transaction.view)
+    } else {
+      group.promotion = StandbyGroup.Promotion(operation: operation.id)
+    }
+    if let primary = transaction.view.node(group.primary) { try transaction.check(primary) }
+    try transaction.put(group)
+    return try Operations.start(operation, in: &transaction)
+  }
 }
 
 extension StoreView {
@@ -93,13 +116,6 @@ extension StoreView {
       ? "give it one with 'warren volume update \(volume.name) --standby'" : "see: warren volume inspect \(volume.name)"
     throw WarrenError(
       .failedPrecondition, "volume \(volume.name) has no standby; \(volume.obstacleToStandby ?? advice)")
-  }
-
-  /// Takes the place of advice to give data up. Nil without a standby.
-  func failoverAdvice(for record: ClusterVolume) -> String? {
-    let member = outermost(record)
-    guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
-    return "to use its standby, run: warren volume failover \(member.name)"
   }
 
   package func unfinishedFailover(of group: StandbyGroupID) -> ClusterOperation? {

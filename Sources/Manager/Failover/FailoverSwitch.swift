@@ -21,7 +21,7 @@ struct FailoverSwitch {
       var record = transaction.view.volume(data.old.id) ?? data.old
       record.owner?.isSuperseded = false
       record.usedAt = max(now, record.usedAt ?? now)
-      try transaction.makeCurrent(record, data: data.dataID, on: target, now: now)
+      try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
       findings += describe(data, after: request)
       if let dataTime {
         findings.append(try supersede(data.old, dataTime: dataTime, in: &transaction))
@@ -30,9 +30,11 @@ struct FailoverSwitch {
       }
     }
     let failover = StandbyGroup.Failover(at: now, from: group.primary, to: target, dataTime: dataTime)
-    try transaction.handOver(group.id, to: target, after: failover)
+    try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, in: &transaction)
     for record in promoted.map(\.record) {
-      findings += transaction.view.conflicts(ofUsersOf: record.id).map { record.finding(.dataLeftBehind, $0) }
+      findings += VolumeUsage.conflicts(ofUsersOf: record.id, in: transaction.view).map {
+        record.finding(.dataLeftBehind, $0)
+      }
     }
     try transaction.advance(id) {
       $0.step = .cleaningUp
@@ -59,7 +61,7 @@ struct FailoverSwitch {
 
   /// Moves what else would hold the users on the old node: their pins, and their volumes that have no data yet.
   private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
-    try transaction.stopFollowers(of: records, to: target, now: now)
+    try StandbyGroups.stopFollowers(of: records, to: target, now: now, in: &transaction)
     let placement = StandbyPlacement(records, in: transaction.view)
     for user in placement.users {
       guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {
@@ -69,7 +71,7 @@ struct FailoverSwitch {
       try transaction.put(service)
     }
     for var empty in placement.records where !empty.hasData && !empty.isPath && empty.nodeID == group.primary {
-      try transaction.stopUsers(of: [empty], now: now)
+      try VolumeRecords.stopUsers(of: [empty], now: now, in: &transaction)
       empty.nodeID = target
       empty.dataID = VolumeID.random().rawValue
       try transaction.put(empty)

@@ -22,8 +22,8 @@ struct PathConversion {
     let users = Set(inside.flatMap(\.lastUsers).map(\.service)).filter {
       transaction.view.service(named: $0)?.spec.mode != .global
     }
-    try transaction.stopUsers(of: inside, now: now)
-    try transaction.unpin(Array(users), from: source)
+    try VolumeRecords.stopUsers(of: inside, now: now, in: &transaction)
+    try PathClaims.unpin(Array(users), from: source, in: &transaction)
     for path in paths {
       // A path inside it becomes a subpath of the volume.
       let inner = inside.filter { $0.id != path.old.id && $0.isInside(path.old) }

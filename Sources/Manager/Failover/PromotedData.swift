@@ -44,3 +44,13 @@ extension ClusterVolume {
     return "\(record.nodeAndPath)/".hasPrefix("\(former)/")
   }
 }
+
+extension ClusterVolume {
+  /// `copyLocation` for a directory that is made of the standby. If it is given up it goes to the trash, because the
+  /// reason may be the loss of the primary.
+  func standbyLocation(on node: NodeID, now: Timestamp) -> DataLocation? {
+    guard var location = copyLocation(on: node) else { return nil }
+    location.trashed = VolumeCopy(PromotedData(self, at: location, of: nil).record, deletedAt: now)
+    return location
+  }
+}

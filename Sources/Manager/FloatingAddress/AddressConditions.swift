@@ -1,8 +1,8 @@
-import ClusterModel
-import ClusterStore
+package import ClusterModel
+package import ClusterStore
 
 /// A floating address with no holder or with several, and nodes that cannot take it.
-enum AddressConditions {
+package enum AddressConditions {
   /// A holder that lost power is listed beside its successor until its node counts as down.
   static let settlingTime = Duration.seconds(30)
 
@@ -10,18 +10,18 @@ enum AddressConditions {
     let view = inputs.view
     guard let address = view.cluster?.ingress?.address else { return [] }
     let unable = "cannot hold the floating address \(address.ip)"
-    let missing = view.addressNodes(.keepalivedMissing).map {
+    let missing = AddressProjection.addressNodes(.keepalivedMissing, in: view).map {
       $0.warning(
         "keepalived-down", "\(unable): keepalived is not installed", next: "on \($0.id): apt-get install keepalived")
     }
-    let failed = view.addressNodes(.failed).map {
+    let failed = AddressProjection.addressNodes(.failed, in: view).map {
       $0.warning("keepalived-down", unable, detail: $0.description.floatingAddress?.detail ?? "")
     }
     return [conflict(address, inputs), unheld(address, inputs)].compactMap(\.self) + missing + failed
   }
 
   private static func conflict(_ address: FloatingAddress, _ inputs: ConditionInputs) -> Condition? {
-    let holders = inputs.view.addressNodes(.holding)
+    let holders = AddressProjection.addressNodes(.holding, in: inputs.view)
     guard holders.count > 1, let since = holders.map(\.meta.updatedAt).max() else { return nil }
     var condition = Condition(
       "address-conflict", .critical, .cluster, since: since,
@@ -33,8 +33,8 @@ enum AddressConditions {
 
   private static func unheld(_ address: FloatingAddress, _ inputs: ConditionInputs) -> Condition? {
     let view = inputs.view
-    guard view.addressNodes(.holding).isEmpty else { return nil }
-    let backups = view.addressNodes(.backup)
+    guard AddressProjection.addressNodes(.holding, in: view).isEmpty else { return nil }
+    let backups = AddressProjection.addressNodes(.backup, in: view)
     var condition = Condition(
       "address-unheld", .critical, .cluster, since: inputs.now,
       summary: "no node holds the floating address \(address.ip)",
@@ -44,7 +44,7 @@ enum AddressConditions {
     if backups.isEmpty { return condition }
     // keepalived outlives the daemon, so the backups may be hearing a node that counts as down.
     let silent = view.nodes.filter { $0.state == .down }
-      .filter { [.holding, .backup].contains(view.addressState(of: $0)) }
+      .filter { [.holding, .backup].contains(AddressProjection.addressState(of: $0, in: view)) }
     // The former holder's report may be the latest change.
     let members = view.nodes.filter { $0.roles.contains(.worker) }
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
@@ -63,5 +63,12 @@ enum AddressConditions {
 
   private static func settled(_ condition: Condition, _ inputs: ConditionInputs) -> Condition? {
     inputs.onsets[condition.id] != nil || condition.since + settlingTime <= inputs.now ? condition : nil
+  }
+
+  /// The floating address's conditions, a line each.
+  package static func addressProblems(now: Timestamp, in view: StoreView) -> [String] {
+    find(ConditionInputs(view: view, now: now)).map {
+      [$0.summary, $0.detail, $0.nextStep].filter { !$0.isEmpty }.joined(separator: "; ")
+    }
   }
 }

@@ -44,7 +44,7 @@ package struct IngressChange: Sendable {
     spec.task.placement.constraints = settings.constraints
     try spec.validate()
     if old?.spec.task.placement != spec.task.placement { try Self.checkNodes(for: spec.task, in: view) }
-    try transaction.setIngress(settings)
+    try IngressRules.setIngress(settings, in: &transaction)
 
     var deploy = Deploy()
     deploy.stack = IngressProxy.stack

@@ -18,11 +18,14 @@ struct IngressProjection {
     }
     proxyNodes = view.ingressNodes
     nodes = proxyNodes.union(eligible.map(\.id))
-    shared = published.compactMap(\.route).map(IngressRecord.route) + view.certificateRecords(sealer: sealer)
+    shared =
+      published.compactMap(\.route).map(IngressRecord.route)
+      + CertificateQueries.certificateRecords(sealer: sealer, in: view)
   }
 
   func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
-    (nodes.contains(node) ? shared : []) + (proxyNodes.contains(node) ? view.addressRecords(of: node) : [])
+    (nodes.contains(node) ? shared : [])
+      + (proxyNodes.contains(node) ? AddressProjection.addressRecords(of: node, in: view) : [])
   }
 }
 

@@ -1,4 +1,4 @@
-package import ClusterModel
+import ClusterModel
 package import ClusterStore
 import Orchestration
 
@@ -51,14 +51,4 @@ package actor LeaderGrantor {
     }
     return task.desiredState == .running && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
   }
-}
-
-extension Dispatcher {
-  /// - Returns: an answer for each request, in their order.
-  package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
-    try await grantor?.answer(requests, of: node) ?? requests.map { _ in .refused }
-  }
-
-  /// Nil without a session.
-  func sessionAge(of node: NodeID) -> Duration? { sessions[node]?.age?.elapsed }
 }

@@ -55,7 +55,7 @@ struct MemberLoop {
     for node in former {
       try await store.update(in: loops.term) { transaction in
         guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager else { return }
-        if stored.leaving { return try transaction.removeNode(stored) }
+        if stored.leaving { return try NodeRemoval.removeNode(stored, in: &transaction) }
         (stored.memberID, stored.forced, stored.apiAddress, stored.raftAddress) = (0, false, "", "")
         try transaction.put(stored)
       }

@@ -122,9 +122,9 @@ package actor ControlLoops: Service {
     while true {
       let reconciler = Reconciler(now: now(), newID: newID, budget: TransactionBudget())
       let outcome = try await store.update(in: term) { transaction in
-        try transaction.admitNodesToNetwork()
+        try AddressRules.admitNodesToNetwork(in: &transaction)
         var outcome = try reconciler.run(rest, placement: placement, in: &transaction)
-        if try transaction.assignAddresses(services: services) { outcome.hasMore = true }
+        if try AddressRules.assignAddresses(services: services, in: &transaction) { outcome.hasMore = true }
         return outcome
       }
       for (service, wakeAt) in outcome.done { agenda.wake(service, at: wakeAt) }

@@ -9,17 +9,14 @@ extension StoreTransaction: ReconcilerTransaction {
   package var services: StoreTable<ClusterService> { view.services }
   package var volumes: StoreTable<ClusterVolume> { view.volumes }
   package var isVerifyingData: Bool { view.cluster?.verifiesData == true }
-  package func mayDelete(_ service: ClusterService) -> Bool { !view.hasDependantsToStop(service) }
+  package func mayDelete(_ service: ClusterService) -> Bool { !StartGate.hasDependantsToStop(service, in: view) }
   package func service(_ id: ServiceID) -> ClusterService? { view.service(id) }
   package func tasks(ofService id: ServiceID) -> [ClusterTask] { view.tasks(ofService: id) }
   package func runs(ofService id: ServiceID) -> [ClusterTask] { view.runs(ofService: id) }
-  package func mayStart(_ service: ClusterService) -> Bool { view.blockers(of: service).isEmpty }
-  package func mayApplyControl(of service: ClusterService) -> Bool { view.mayApplyControl(of: service) }
-}
-
-extension TransactionBudget {
-  /// Two thirds of the largest command: the estimate of a task's size is a little rough.
-  init() { self.init(bytes: maximumCommandSize * 2 / 3) }
+  package func mayStart(_ service: ClusterService) -> Bool { StartGate.blockers(of: service, in: view).isEmpty }
+  package func mayApplyControl(of service: ClusterService) -> Bool {
+    ControlOrder.mayApplyControl(of: service, in: view)
+  }
 }
 
 extension Agenda {

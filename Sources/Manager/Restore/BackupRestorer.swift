@@ -34,19 +34,21 @@ struct BackupRestorer {
         try await node.fetchSnapshot(fetch) { context.activity.report(CopyProgress(step, done: $0, of: $1), of: id) }
       }
     }
-    while try await !context.update({ try $0.stopUsers(of: plan, for: id, term: context.term, now: store.now()) }) {
+    while try await !context.update({
+      try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
+    }) {
       report("waiting for a run or a copy that uses the data")
       try await context.pause()
     }
     report("stopping")
     _ = await store.until([.task, .node]) { view in
-      !view.tasks(affectedBy: plan).contains { view.isReady($0.nodeID) }
+      !RestoreSteps.tasks(affectedBy: plan, in: view).contains { view.isReady($0.nodeID) }
     }
     try Task.checkCancellation()
     for (item, location) in zip(plan.items, locations) where item.record.hostPath != nil {
       try await onNode(of: item) { _ = try await $0.switchPath(location.dataID, .install) }
     }
-    try await context.update { try $0.commit(plan, fetched: locations, for: id, now: store.now()) }
+    try await context.update { try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &$0) }
   }
 
   func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }

@@ -33,7 +33,7 @@ extension Deploy {
       try Self.requireSameData(of: deployed, in: transaction)
       try transaction.put(deployed)
     }
-    _ = try transaction.claimHosts(of: [service.id])
+    _ = try IngressRules.claimHosts(of: [service.id], in: &transaction)
     return RunTemplate(service: service, findings: findings.filter { $0.severity == .warning })
   }
 
@@ -46,13 +46,13 @@ extension Deploy {
       service = try update.apply(to: old, in: &transaction, now: now)
       service.takePulledImage(since: old, at: now)
     } else {
-      service = try transaction.createService(id: declared.newID, spec: declared.spec)
+      service = try ServiceCreation.createService(id: declared.newID, spec: declared.spec, in: &transaction)
       service.waitsToStart = true
       service.request(.stop)
     }
     try transaction.put(service)
-    try transaction.view.refuseStartCycle(of: service)
-    try transaction.view.checkFixedAddresses(of: service)
+    try StartGate.refuseStartCycle(of: service, in: transaction.view)
+    try FixedAddressRules.check(of: service, in: transaction.view)
     return service
   }
 

@@ -62,7 +62,7 @@ package struct RunStart: Sendable {
     if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
     override(&task.spec.container)
     task.spec.ports = ports
-    task.spec = try view.assigningPorts(of: task.spec)
+    task.spec = try PortAssignment.assigningPorts(of: task.spec, in: view)
     if request.servicePorts { task.spec.ports += service.spec.task.ports }
     for index in task.spec.ports.indices { task.spec.ports[index].isMesh = false }
     try ServiceSpec(name: stored.spec.name, task: task.spec).validate()

@@ -53,8 +53,8 @@ package struct ServiceUpdate: Sendable {
 
   /// The paths that the nodes have to be asked about first; nil when they need not be asked.
   package func pathsToSurvey(for service: ClusterService, in view: StoreView) -> Set<String>? {
-    guard case .spec(let spec) = change else { return view.pathsToSurvey(for: [service.spec]) }
-    return view.pathsToSurvey(for: [spec])
+    guard case .spec(let spec) = change else { return DataSurvey.pathsToSurvey(for: [service.spec], in: view) }
+    return DataSurvey.pathsToSurvey(for: [spec], in: view)
   }
 
   /// The service as it becomes.
@@ -86,9 +86,9 @@ package struct ServiceUpdate: Sendable {
           "service \(name) cannot become a scheduled job; that would remove its tasks; create a service for the job")
       }
       spec.name = name
-      spec.task = try transaction.view.assigningPorts(of: spec.task, previous: old.spec.task)
-      try transaction.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task)
-      var template = try transaction.bindSecrets(of: spec.task, previous: old.spec.task)
+      spec.task = try PortAssignment.assigningPorts(of: spec.task, previous: old.spec.task, in: transaction.view)
+      try NetworkRules.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task, in: &transaction)
+      var template = try SecretRules.bindSecrets(of: spec.task, previous: old.spec.task, in: &transaction)
       if isDeclared, template.means(old.spec.task) { template = old.spec.task }
       if isDeclared, restoration == nil, keepsTemplate(of: old, for: template, in: transaction.view) {
         template = old.spec.task
@@ -107,8 +107,8 @@ package struct ServiceUpdate: Sendable {
         if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
       }
     }
-    if renewsAnonymousVolumes { try transaction.renewAnonymousVolumes(of: old, disposal: disposal) }
-    if releasesPins { try transaction.releasePins(of: &new, now: now) }
+    if renewsAnonymousVolumes { try VolumeRecords.renewAnonymousVolumes(of: old, disposal: disposal, in: &transaction) }
+    if releasesPins { try VolumeRecords.releasePins(of: &new, now: now, in: &transaction) }
     return new
   }
 
@@ -122,7 +122,9 @@ package struct ServiceUpdate: Sendable {
     }
     if template.means(stored) { return true }
     // A migration of 0.2.0 must not run again only because this version reads its file with other defaults.
-    guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0, view.hasCompleted(old) else {
+    guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0,
+      StartGate.hasCompleted(old, in: view)
+    else {
       return false
     }
     return template.withoutComposeDefaults.means(stored.withoutComposeDefaults)

@@ -82,7 +82,7 @@ struct DeclaredResources: Sendable {
 
   private static func create(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws -> [Finding] {
     guard let old = try? transaction.view.findNetwork(network.name, orID: false) else {
-      try transaction.create(network)
+      try NetworkRules.create(network, in: &transaction)
       return [Finding(.created, ObjectName(.network, network.name))]
     }
     if old.isInternal == network.isInternal {
@@ -102,10 +102,12 @@ struct DeclaredResources: Sendable {
     _ volume: ClusterVolume, in transaction: inout StoreTransaction, _ sealer: SecretSealer
   ) throws -> [Finding] {
     guard let old = transaction.view.volume(named: volume.name) else {
-      try transaction.create(try sealer.sealed(volume, in: transaction.view))
+      try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
       return [Finding(.created, ObjectName(.volume, volume.name))]
     }
-    if let findings = try transaction.updateCredentials(of: old, to: volume.options, sealer) { return findings }
+    if let findings = try VolumeCredentials.updateCredentials(of: old, to: volume.options, sealer, in: &transaction) {
+      return findings
+    }
     throw WarrenError(
       .failedPrecondition,
       "volume \(old.name) exists with other options; they cannot be changed; delete it, or choose another name")
@@ -130,7 +132,8 @@ struct DeclaredResources: Sendable {
       secret.version = old.nextVersion
     }
     secret.versionCreatedAt = context.now
-    try transaction.put(secret, value: try context.sealer.seal(declared.data, as: secret, in: transaction.view))
+    try SecretRules.put(
+      secret, value: try context.sealer.seal(declared.data, as: secret, in: transaction.view), in: &transaction)
     return [Finding(old == nil ? .created : .updated, ObjectName(secret.kind, secret.name))]
   }
 
@@ -141,7 +144,7 @@ struct DeclaredResources: Sendable {
     secret.version = earlier.version
     secret.versionCreatedAt = earlier.versionCreatedAt
     secret.labels = earlier.labels
-    try transaction.put(secret, value: nil)
+    try SecretRules.put(secret, value: nil, in: &transaction)
     return [Finding(.updated, ObjectName(secret.kind, secret.name))]
   }
 
@@ -149,10 +152,12 @@ struct DeclaredResources: Sendable {
   private static func addPlaceholder(
     for external: ObjectName, to transaction: inout StoreTransaction, _ sealer: SecretSealer
   ) throws {
-    if external.kind == .network { try transaction.create(ClusterNetwork(id: .random(), name: external.name)) }
+    if external.kind == .network {
+      try NetworkRules.create(ClusterNetwork(id: .random(), name: external.name), in: &transaction)
+    }
     guard let kind = external.secretKind else { return }
     let secret = ClusterSecret(id: .random(), kind: kind, name: external.name)
-    try transaction.put(secret, value: try sealer.seal([], as: secret, in: transaction.view))
+    try SecretRules.put(secret, value: try sealer.seal([], as: secret, in: transaction.view), in: &transaction)
   }
 }
 

@@ -1,4 +1,5 @@
 package import ClusterModel
+import ClusterStore
 import WarrenAPI
 package import WarrenProto
 
@@ -84,5 +85,13 @@ extension RelativeMount {
     isFile = wire.file
     hasContent = wire.hasContent_p
     usesLocal = wire.useLocal
+  }
+}
+
+extension RelativePaths {
+  mutating func resolve(_ services: inout [Deploy.Service], in transaction: inout StoreTransaction) throws {
+    var specs = services.map(\.spec)
+    try resolve(&specs, mounts: services.map(\.relativeMounts), in: &transaction)
+    for (index, spec) in specs.enumerated() { services[index].spec = spec }
   }
 }

@@ -24,7 +24,9 @@ extension Deploy {
     self.init()
     self.stack = stack.name
     restores = target.origin
-    if target.origin <= current?.origin ?? 0, !view.hasFailed(target, of: stack) { rolloutKind = .rollback }
+    if target.origin <= current?.origin ?? 0, !DeployHistory.hasFailed(target, of: stack, in: view) {
+      rolloutKind = .rollback
+    }
     pruning = .members
     services = try target.services.map { spec in
       let old = view.service(named: spec.name)

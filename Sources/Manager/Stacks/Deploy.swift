@@ -79,7 +79,7 @@ package struct Deploy: Sendable {
 
   /// The paths that the nodes have to be asked about first; nil when they need not be asked.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
-    view.pathsToSurvey(for: services.map(\.spec))?.union(resources.volumes.compactMap(\.hostPath))
+    DataSurvey.pathsToSurvey(for: services.map(\.spec), in: view)?.union(resources.volumes.compactMap(\.hostPath))
   }
 
   func localWorker(in view: StoreView) -> NodeID? {
@@ -90,7 +90,7 @@ package struct Deploy: Sendable {
     var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
-      if !service.spec.task.container.mounts.isEmpty { try transaction.adoptData(of: service.id) }
+      if !service.spec.task.container.mounts.isEmpty { try DataAdoption.adoptData(of: service.id, in: &transaction) }
     }
     var deploy = self
     for (index, service) in services.enumerated() {
@@ -117,12 +117,14 @@ package struct Deploy: Sendable {
   private func applyResolved(
     to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
   ) throws -> Outcome {
-    try transaction.checkDeploy(ofStack: stack, specs: specs)
+    try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction)
     // While a manager is too old for stored stacks, a stack is only its label.
     let isStored = transaction.view.supports(.operations)
-    if let stack, isStored { try transaction.prepareDeploy(ofStack: stack) }
+    if let stack, isStored { try StackRecords.prepareDeploy(ofStack: stack, in: &transaction) }
     var outcome = Outcome()
-    if let stack, isStored, restores == nil { try transaction.reclaim(resources.ownNames, forStack: stack) }
+    if let stack, isStored, restores == nil {
+      try StackRecords.reclaim(resources.ownNames, forStack: stack, in: &transaction)
+    }
     if let stack { outcome.findings = try resources.checkOwners(forStack: stack, in: transaction.view) }
     outcome.findings += try remarks + resources.apply(to: &transaction, context)
     let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
@@ -132,24 +134,27 @@ package struct Deploy: Sendable {
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
     if isFromOldClient, transaction.view.supports(.dataRecords) {
-      for service in services { try transaction.markRelativePaths(of: service.spec) }
+      for service in services { try DataAdoption.markRelativePaths(of: service.spec, in: &transaction) }
     }
     for service in outcome.services.compactMap(transaction.view.service) {
-      try transaction.view.refuseStartCycle(of: service)
-      try transaction.view.checkFixedAddresses(of: service)
+      try StartGate.refuseStartCycle(of: service, in: transaction.view)
+      try FixedAddressRules.check(of: service, in: transaction.view)
     }
-    outcome.findings += try transaction.claimHosts(of: outcome.services)
+    outcome.findings += try IngressRules.claimHosts(of: outcome.services, in: &transaction)
     for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
     guard isStored else { return outcome }
     let pruned = pruning == .nothing ? [] : undeclared
     if let stack {
-      if restores != nil { try transaction.restoreImageDigests(of: outcome.services, inStack: stack, before: before) }
-      outcome.findings += try transaction.disown(resources.externals, fromStack: stack)
-      try transaction.recordDeploy(ofStack: stack, services: outcome.services, pruned: pruned, restores: restores)
+      if restores != nil {
+        try DeployHistory.restoreImageDigests(of: outcome.services, inStack: stack, before: before, in: &transaction)
+      }
+      outcome.findings += try StackRecords.disown(resources.externals, fromStack: stack, in: &transaction)
+      try DeployHistory.recordDeploy(
+        ofStack: stack, services: outcome.services, pruned: pruned, restores: restores, in: &transaction)
     }
     for id in outcome.services {
       let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision
-      try transaction.bindJobs(of: id, isUpdated: isUpdated)
+      try AwaitedJobs.bindJobs(of: id, isUpdated: isUpdated, in: &transaction)
     }
     if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
     return outcome
@@ -159,7 +164,7 @@ package struct Deploy: Sendable {
   package func previewPlacement(
     of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
   ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
-    var preview = try transaction.previewPlacement(of: outcome.services, now: now)
+    var preview = try PlacementPreview.previewPlacement(of: outcome.services, now: now, in: transaction)
     for (index, finding) in preview.findings.enumerated() {
       let service = services.first { $0.spec.name.lowercased() == finding.object.name.lowercased() }
       preview.findings[index].position = service?.position ?? ""
@@ -191,7 +196,7 @@ package struct Deploy: Sendable {
         throw WarrenError(
           .conflict, "service \(name) was deleted by someone else; read again what there is, and repeat the change")
       }
-      var created = try transaction.createService(id: declared.newID, spec: declared.spec)
+      var created = try ServiceCreation.createService(id: declared.newID, spec: declared.spec, in: &transaction)
       if stack != nil, !declared.starts {
         created.waitsToStart = true
         created.request(.stop)
@@ -215,12 +220,12 @@ package struct Deploy: Sendable {
       }
       if declared.starts {
         new.request(.start)
-        try transaction.startEndedTasks(of: new, now: now)
+        try ControlRules.startEndedTasks(of: new, now: now, in: &transaction)
       }
     }
     // The deploy as a whole was decided on what there was.
     if new == old { try transaction.check(old) } else { try transaction.put(new) }
-    if restores == nil { try transaction.followUpdate(ofJob: old, to: new) }
+    if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
     return new.id
   }
 
@@ -247,7 +252,9 @@ package struct Deploy: Sendable {
   ) throws -> [Finding] {
     guard let kind = name.secretKind, let secret = transaction.view.secret(kind, named: name.name) else { return [] }
     var done: Set<ServiceID> = []
-    while case let rolled = try transaction.rollOut(secret.id, skipping: done, now: now), !rolled.isEmpty {
+    while case let rolled = try SecretRules.rollOut(secret.id, skipping: done, now: now, in: &transaction),
+      !rolled.isEmpty
+    {
       done.formUnion(rolled)
     }
     return done.compactMap { transaction.view.service($0)?.spec.name }.sorted().map {

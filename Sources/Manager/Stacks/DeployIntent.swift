@@ -47,7 +47,7 @@ struct DeployIntent: Sendable {
       if let finding = Self.lifeCycleChange(from: old.spec.task, to: new.spec) { outcome.findings.append(finding) }
       // The tasks of a new revision run anyway.
       if wire.startExited, !scope.noStart, old.revision == new.revision {
-        try transaction.control(new, .start, grace: nil, now: now)
+        try ControlRules.control(new, .start, grace: nil, now: now, in: &transaction)
       }
     }
   }

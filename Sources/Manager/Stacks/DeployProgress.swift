@@ -24,7 +24,7 @@ package struct DeployProgress {
     let hasEnded = !settled.isEmpty && wanted.allSatisfy(\.status.state.isTerminal)
     wire.verb = outcome.map { $0.isUndone ? "rolled back" : "updated" } ?? (hasEnded ? "ended" : "running")
     if hasSucceeded { return }
-    let blockers = view.blockers(of: service)
+    let blockers = StartGate.blockers(of: service, in: view)
     if !blockers.isEmpty { wire.steps = ["\(name): starts after \(blockers.joined(separator: ", "))"] }
     if outcome?.isUndone == true, let rollout = service.rollout {
       addSetback("\(name): \(rollout.message); rolling back", of: rollout.failedTaskName, rollout.lastLines)

@@ -67,7 +67,10 @@ package struct DeployVerdict {
     self.since = since
     self.now = now
     self.waitsForNodes = waitsForNodes || watch?.isLenient == true || view.mayMakeRoom
-    if untilStarted { onlyStarting = Set(services.map(\.spec.name)).subtracting(services.flatMap(view.blockers)) }
+    if untilStarted {
+      onlyStarting = Set(services.map(\.spec.name)).subtracting(
+        services.flatMap({ StartGate.blockers(of: $0, in: view) }))
+    }
     let others = (watch?.rollouts ?? [:]).keys.filter { !ids.contains($0) }.sorted().compactMap(view.service)
     var failed: Set<String> = []
     for service in services + others {
@@ -80,7 +83,7 @@ package struct DeployVerdict {
       let hasSucceeded = before == (failures.count, waiting.count)
       progress.append(DeployProgress(of: service, outcome, settled: settled, hasSucceeded: hasSucceeded, in: view))
     }
-    let blockers = (services + others).flatMap(view.blockers)
+    let blockers = (services + others).flatMap { StartGate.blockers(of: $0, in: view) }
     keepsWaiting = isLenient && !waiting.isEmpty && failed.isDisjoint(with: blockers)
   }
 
@@ -128,13 +131,13 @@ package struct DeployVerdict {
     } else if let problem = unsettled.compactMap({ failure(of: $0, of: service) }).first {
       failures.append(problem)
     } else if !jobs.contains(name), tasks.contains(where: \.hasEndedInsteadOfServing),
-      let waiter = services.first(where: { view.blockers(of: $0).contains(name) })
+      let waiter = services.first(where: { StartGate.blockers(of: $0, in: view).contains(name) })
     {
       let message = "exited with 0, but \(waiter.spec.name) needs it healthy; see 'warren service logs \(name)'"
       failures.append(Problem(name: name, message: message))
     } else if let task = unsettled.first {
       waiting.append(Problem(name: task.displayName, message: task.delayText, lastLines: task.lastLines))
-    } else if view.tasksBehindControl(of: service).contains(where: { !isAway($0) }) {
+    } else if ControlOrder.tasksBehindControl(of: service, in: view).contains(where: { !isAway($0) }) {
       judgeControl(of: service)
     } else if service.waitsToStart || service.rollout?.state == .running {
       waiting.append(Problem(name: name, message: "has not started all of its tasks yet"))
@@ -155,7 +158,7 @@ package struct DeployVerdict {
   }
 
   private mutating func judgeControl(of service: ClusterService) {
-    let behind = view.tasksBehindControl(of: service)
+    let behind = ControlOrder.tasksBehindControl(of: service, in: view)
     if let task = behind.first(where: { !isAway($0) }) {
       let step = service.control.isStopped ? "stopped" : "started again"
       waiting.append(Problem(name: task.displayName, message: "has not \(step) yet"))

@@ -14,8 +14,8 @@ struct StackAdoption {
   /// One transaction for each stack, because each may hold a whole deploy. One that fails does not hold up the rest.
   private func syncAll() async throws -> LeaderLoop.Next {
     var failure: WarrenError?
-    for name in loops.store.view.outdatedStacks() where !Task.isCancelled {
-      do { try await loops.store.update(in: loops.term) { try $0.syncStack(name) } } catch {
+    for name in Self.outdatedStacks(in: loops.store.view) where !Task.isCancelled {
+      do { try await loops.store.update(in: loops.term) { try StackRecords.syncStack(name, in: &$0) } } catch {
         failure = WarrenError(.unavailable, "stack \(name) could not be stored: \(error)")
       }
     }
@@ -24,15 +24,15 @@ struct StackAdoption {
   }
 }
 
-extension StoreView {
+extension StackAdoption {
   /// The stacks whose objects `syncStack` would change.
-  func outdatedStacks() -> [String] {
-    guard supports(.operations) else { return [] }
-    let members = labelledMembers()
-    return Set(members.keys).union(stacks.map(\.name)).sorted().filter { name in
-      var scratch = StoreTransaction(base: self)
-      try? scratch.syncStack(name, members: members[name] ?? [])
-      return scratch.view.stack(name) != stack(name)
+  static func outdatedStacks(in view: StoreView) -> [String] {
+    guard view.supports(.operations) else { return [] }
+    let members = view.labelledMembers()
+    return Set(members.keys).union(view.stacks.map(\.name)).sorted().filter { name in
+      var scratch = StoreTransaction(base: view)
+      try? StackRecords.syncStack(name, members: members[name] ?? [], in: &scratch)
+      return scratch.view.stack(name) != view.stack(name)
     }
   }
 }

@@ -39,7 +39,7 @@ struct StackCleanup {
       operation.step = .stopping
       return .waitsForStore
     }
-    if operation.kind == .deleteStack { try transaction.syncStack(operation.subject) }
+    if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
     // Only members are ever deleted: one may have become external since the operation began.
     let members = transaction.view.labelledMembers()[operation.subject] ?? []
     let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
@@ -49,7 +49,7 @@ struct StackCleanup {
       return .waitsForStore
     }
     if let wait = try finishVolumes(among: members, of: &operation, in: &transaction) { return wait }
-    try transaction.syncStack(operation.subject)
+    try StackRecords.syncStack(operation.subject, in: &transaction)
     return .done
   }
 
@@ -83,12 +83,12 @@ struct StackCleanup {
   ) throws -> Bool {
     let view = transaction.view
     let networkUsers = view.networkUsers()
-    let secretUsers = view.secretUsers()
+    let secretUsers = SecretUsage.secretUsers(in: view)
     let decided = Set(operation.findings.map(\.object))
     var isComplete = true
     for resource in resources where !decided.contains(resource) {
       let secret = resource.secretKind.flatMap { view.secret($0, named: resource.name) }
-      if let secret, !view.certificateNames(using: secret).isEmpty {
+      if let secret, !SecretUsage.certificateNames(using: secret, in: view).isEmpty {
         operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a certificate uses it"))
         continue
       }
@@ -100,7 +100,7 @@ struct StackCleanup {
           Finding(.kept, resource, text: "\(resource) is kept, because a service still uses it"))
       case .delete:
         if let secret {
-          try transaction.prune(secret)
+          try SecretRules.prune(secret, in: &transaction)
         } else if let network = view.network(named: resource.name) {
           try transaction.remove(network)
         }
@@ -155,7 +155,7 @@ struct StackCleanup {
         operation.findings.append(kept)
         continue
       }
-      try transaction.discard(volume, now: now())
+      try VolumeRecords.discard(volume, now: now(), in: &transaction)
       let location = volume.location(toTrash: disposal == .trash && view.supports(.dataRecords), now: now())
       if let location, volume.hasData || isConnected(location.node) {
         operation.garbage.append(location)

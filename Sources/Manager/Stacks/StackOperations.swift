@@ -18,9 +18,9 @@ package enum StackOperations {
       }
       return running.id
     }
-    try transaction.syncStack(name)
+    try StackRecords.syncStack(name, in: &transaction)
     var stack = try transaction.view.findStack(name)
-    if name == IngressProxy.stack { try transaction.setIngress(nil) }
+    if name == IngressProxy.stack { try IngressRules.setIngress(nil, in: &transaction) }
     stack.deleting = true
     try transaction.put(stack)
     let operation = ClusterOperation(id: .random(), .deleteStack(services: [], volumes: volumes), subject: name)
@@ -31,7 +31,7 @@ package enum StackOperations {
     guard operation.kind == .deleteStack, var stack = transaction.view.stack(operation.subject) else { return }
     stack.deleting = false
     try transaction.put(stack)
-    try transaction.syncStack(stack.name)
+    try StackRecords.syncStack(stack.name, in: &transaction)
   }
 
   static func run(_ id: OperationID, _ context: OperationContext) async throws {
@@ -47,6 +47,13 @@ package enum StackOperations {
       case .done: return
       }
     }
+  }
+
+  /// - Returns: the deletion of its stack; nil when there is none.
+  package static func disableIngress(in transaction: inout StoreTransaction) throws -> OperationID? {
+    if transaction.view.ingressProxy != nil { return try startDeletion(of: IngressProxy.stack, in: &transaction) }
+    try IngressRules.setIngress(nil, in: &transaction)
+    return transaction.view.unfinishedOperation(.deleteStack, of: IngressProxy.stack)?.id
   }
 }
 

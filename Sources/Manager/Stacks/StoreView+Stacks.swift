@@ -24,18 +24,6 @@ extension StoreView {
 
   package func currentDeploy(of stack: ClusterStack) -> StackDeploy? { deploys(of: stack).last }
 
-  /// Whether a rollout of the deploy is paused or staged, was rolled back, or waits for a job.
-  package func hasFailed(_ deploy: StackDeploy, of stack: ClusterStack) -> Bool {
-    guard deploy.number == stack.deploys.last else { return stack.failedDeploys.contains(deploy.number) }
-    return deploy.images.keys.compactMap(service(named:)).contains { service in
-      if service.awaitsJobs, !blockers(of: service).isEmpty { return true }
-      guard let rollout = service.rollout else { return false }
-      if deploy.has(service.spec.task, for: service) { return [.paused, .staged].contains(rollout.state) }
-      guard rollout.kind == .rollback, let left = service.template(of: rollout.from) else { return false }
-      return deploy.has(left, for: service)
-    }
-  }
-
   func contains(_ object: ObjectName) -> Bool {
     switch object.kind {
     case .service: service(named: object.name) != nil
@@ -93,15 +81,5 @@ extension TaskSpec {
       reference.version = 0
     }
     return task
-  }
-}
-
-extension StackDeploy {
-  /// Whether this is the template that the deploy gave the service.
-  fileprivate func has(_ template: TaskSpec, for service: ClusterService) -> Bool {
-    let hasOtherValue = template.container.secretReferences.contains { _, reference in
-      secrets.contains { $0.id == reference.secretID && $0.version != reference.version }
-    }
-    return !hasOtherValue && services.first { $0.name == service.spec.name }?.task == template.withoutSecretVersions
   }
 }

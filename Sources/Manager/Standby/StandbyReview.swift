@@ -8,7 +8,7 @@ enum StandbyReview {
   /// - Throws: `failedPrecondition` when it asks for an automatic failover that cannot work, or breaks one.
   static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     guard transaction.view.usesStandbys else { return [] }
-    try transaction.adoptDeclaredStandbys()
+    try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
     let graph = DataGraph(transaction.view)
     let before = DataGraph(transaction.base)
     var findings: [Finding] = []

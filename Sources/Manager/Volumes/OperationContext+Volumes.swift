@@ -16,7 +16,7 @@ extension OperationContext {
         if isNewAttempt { $0.attempts += 1 }
         $0.volumes = volumes.map(\.name)
       }
-      try transaction.lock(volumes, action: action, prefix: prefix, term: term, now: store.now())
+      try VolumeLocks.lock(volumes, action: action, prefix: prefix, term: term, now: store.now(), in: &transaction)
       return volumes.map(\.id)
     }
     return try await store.stoppedVolumes(ids, lockedWith: prefix)

@@ -21,7 +21,7 @@ package struct VolumeDeletion: Sendable {
     volume = try transaction.view.findVolume(name)
     location = volume.location(toTrash: toTrash, now: context.store.now())
     standbyNode = toTrash ? nil : transaction.view.standbyGroup(of: volume.id)?.standbyNode
-    try transaction.delete(volume, now: context.store.now())
+    try VolumeRecords.delete(volume, now: context.store.now(), in: &transaction)
     guard let location else { return }
     guard context.nodes.isConnected(location.node) else {
       if force || volume.isPath || !volume.hasData { return }

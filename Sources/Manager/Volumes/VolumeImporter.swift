@@ -99,8 +99,8 @@ package struct VolumeImporter: Sendable {
         if let old = locked?.location(toTrash: !skipsTrash, now: now) { operation.garbage.append(old) }
         operation.findings += notes.map { volume.finding(.updated, $0) }
       }
-      guard let locked else { return try transaction.create(volume) }
-      try transaction.switchToCopy(of: locked, on: node, now: now)
+      guard let locked else { return try VolumeRecords.create(volume, in: &transaction) }
+      try VolumeLocks.switchToCopy(of: locked, on: node, now: now, in: &transaction)
     }
   }
 }

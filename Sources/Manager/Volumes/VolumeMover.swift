@@ -26,7 +26,7 @@ struct VolumeMover {
   /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
   func drainNode(grace: Duration) async throws {
     while true {
-      switch try await context.update({ try $0.advanceDrain(id, deadline: store.now() + grace) }) {
+      switch try await context.update({ try Self.advanceDrain(id, deadline: store.now() + grace, in: &$0) }) {
       case .drained: return
       case .waitsForLock: try await context.pause()
       case .move(let name): try await moveOrKeep(name)
@@ -87,7 +87,7 @@ struct VolumeMover {
   private func move(_ plan: VolumeMovePlan, including name: String, isLast: Bool) async throws {
     let target = plan.target
     let action = "moved to node \(target)"
-    try store.view.requireNoRun(using: plan.volumes, toBe: action)
+    try VolumeLocks.requireNoRun(using: plan.volumes, toBe: action, in: store.view)
     defer { context.activity.report(nil, of: id) }
     context.activity.report(nil, of: id)
     try await context.update { transaction in
@@ -111,7 +111,7 @@ struct VolumeMover {
     }
     let copied = try await transport.sendRest(of: volumes)
     try await context.update { transaction in
-      try transaction.checkMove(of: name, with: volumes, to: target, by: id)
+      try Self.checkMove(of: name, with: volumes, to: target, by: id, in: &transaction)
       try transaction.advance(id) { operation in
         operation.step = isLast ? .cleaningUp : .waiting
         operation.attempts = 0
@@ -121,9 +121,10 @@ struct VolumeMover {
           Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
         }
       }
-      try transaction.stopFollowers(of: volumes, to: target, now: store.now())
+      try StandbyGroups.stopFollowers(of: volumes, to: target, now: store.now(), in: &transaction)
       for volume in volumes {
-        try transaction.switchToCopy(of: volume, on: target, hasData: copied.contains(volume.id), now: store.now())
+        try VolumeLocks.switchToCopy(
+          of: volume, on: target, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
       }
       try Operations.removeGroups(ofMove: id, in: &transaction)
     }
@@ -137,45 +138,48 @@ private enum DrainStep {
   case drained
 }
 
-extension StoreTransaction {
+extension VolumeMover {
   /// During a long copy the target may have been drained, or a user updated.
   /// - Throws: `conflict` when the move has to be planned again.
-  fileprivate mutating func checkMove(
-    of name: String, with copied: [ClusterVolume], to target: NodeID, by id: OperationID
+  fileprivate static func checkMove(
+    of name: String, with copied: [ClusterVolume], to target: NodeID, by id: OperationID,
+    in transaction: inout StoreTransaction
   ) throws {
-    var unlocked = StoreTransaction(base: view)
+    var unlocked = StoreTransaction(base: transaction.view)
     try unlocked.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
-    let node = view.node(target)
+    let node = transaction.view.node(target)
     let plan = try? node.map {
       try VolumeMovePlan(moving: try unlocked.view.findVolume(name), to: $0, in: unlocked.view)
     }
     guard let node, let plan, Set(plan.volumes.map(\.id)).isSubset(of: copied.map(\.id)) else {
       throw WarrenError(.conflict, "volume \(name) can no longer be moved to node \(target) as planned")
     }
-    try check(node)
+    try transaction.check(node)
   }
 
   /// Chooses the next volume to move, or drains the node if none is left.
-  fileprivate mutating func advanceDrain(_ id: OperationID, deadline: Timestamp) throws -> DrainStep {
-    let operation = try view.findOperation(id.rawValue)
-    var node = try view.findNode(NodeID(operation.subject))
+  fileprivate static func advanceDrain(_ id: OperationID, deadline: Timestamp, in transaction: inout StoreTransaction)
+    throws -> DrainStep
+  {
+    let operation = try transaction.view.findOperation(id.rawValue)
+    var node = try transaction.view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
-    let left = view.volumes.filter {
+    let left = transaction.view.volumes.filter {
       $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
     }
     // Not only this volume: one that is locked may have to move with it.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
-    if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
+    if transaction.view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }
-    let isReceiving = view.operations.contains {
+    let isReceiving = transaction.view.operations.contains {
       !$0.isFinished && $0.targetNode == node.id && [.stopping, .copying].contains($0.step)
     }
     if isReceiving { return .waitsForLock }
-    try advance(id) { $0.step = .cleaningUp }
+    try transaction.advance(id) { $0.step = .cleaningUp }
     node.availability = .drain
     node.drainDeadline = deadline
     node.drainedByAdministrator = true
-    try put(node)
+    try transaction.put(node)
     return .drained
   }
 }

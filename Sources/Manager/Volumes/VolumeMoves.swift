@@ -64,7 +64,8 @@ package enum VolumeMoves {
       // If this fails it may still have been committed, so both copies are kept. One of them is listed as unknown.
       try await store.update { [copied] transaction in
         for volume in volumes {
-          try transaction.switchToCopy(of: volume, on: node, hasData: copied.contains(volume.id), now: store.now())
+          try VolumeLocks.switchToCopy(
+            of: volume, on: node, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
         }
       }
       for old in volumes.compactMap(\.location) { await VolumeDeletion.dispose(of: old, context) }

@@ -76,12 +76,13 @@ extension DataLocation {
   }
 }
 
-extension StoreTransaction {
+extension VolumeUndeleter {
   /// Makes a directory from the trash a volume again.
   /// - Parameter name: nil for the name that it had. Under another one, an anonymous volume becomes a named one.
   /// - Returns: its record, and those whose data it replaces.
-  mutating func undelete(
-    _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp
+  static func undelete(
+    _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp,
+    in transaction: inout StoreTransaction
   ) throws -> (volume: VolumeID, replaced: [ClusterVolume]) {
     var record = ClusterVolume(id: .random(), name: name ?? copy.name)
     if name == nil {
@@ -92,8 +93,8 @@ extension StoreTransaction {
       }
     }
     try record.validate()
-    let named = view.volume(named: record.name)
-    let rivals = view.volumes.filter { other in
+    let named = transaction.view.volume(named: record.name)
+    let rivals = transaction.view.volumes.filter { other in
       guard let owner = record.owner, other.id != named?.id, other.owner?.isCurrent == true else { return false }
       return other.owner?.isSameMount(as: owner) == true && (owner.slot > 0 || other.nodeID == node)
     }
@@ -112,8 +113,10 @@ extension StoreTransaction {
       record = named
     }
     record.usedAt = now
-    try makeCurrent(record, data: copy.dataID, on: node, now: now)
-    for rival in rivals.compactMap({ view.volume($0.id) }) { try discard(rival, now: now) }
+    try VolumeRecords.makeCurrent(record, data: copy.dataID, on: node, now: now, in: &transaction)
+    for rival in rivals.compactMap({ transaction.view.volume($0.id) }) {
+      try VolumeRecords.discard(rival, now: now, in: &transaction)
+    }
     return (record.id, rivals + [named].compactMap(\.self).filter { $0.dataID != copy.dataID })
   }
 }

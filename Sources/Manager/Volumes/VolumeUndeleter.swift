@@ -50,7 +50,9 @@ package enum VolumeUndeleter {
     let findings = try await context.findings(of: OperationID(id))
     let view = context.store.view
     let volume = try view.findVolume(request.name).id
-    return (volume, (request.replacesEmpty ? [] : findings.map(\.text)) + view.conflicts(ofUsersOf: volume))
+    return (
+      volume, (request.replacesEmpty ? [] : findings.map(\.text)) + VolumeUsage.conflicts(ofUsersOf: volume, in: view)
+    )
   }
 
   static func perform(_ request: UndeleteRequest, as id: OperationID, _ context: OperationContext) async throws {
@@ -76,8 +78,9 @@ package enum VolumeUndeleter {
   private static func record(
     _ request: UndeleteRequest, now: Timestamp, in transaction: inout StoreTransaction
   ) throws -> [DataLocation] {
-    try transaction.undelete(
-      request.copy, on: request.node, as: request.newName, replaces: request.replaces || request.replacesEmpty, now: now
+    try undelete(
+      request.copy, on: request.node, as: request.newName, replaces: request.replaces || request.replacesEmpty,
+      now: now, in: &transaction
     ).replaced.compactMap { $0.location(toTrash: true, now: now) }
   }
 }

@@ -32,7 +32,7 @@ struct FaultWatch: Service {
     report = { faults in
       if faults == store.view.node(id)?.faults ?? NodeFaults() { return }
       // The next check tries again.
-      try? await store.update { try $0.record(faults, of: id) }
+      try? await store.update { try NodeReports.record(faults, of: id, in: &$0) }
     }
   }
 

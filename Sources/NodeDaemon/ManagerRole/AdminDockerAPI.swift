@@ -38,7 +38,7 @@ struct AdminDockerAPI: Service {
     guard view.cluster != nil else { return nil }
     return cache.withLockedValue { cache in
       if let cache, cache.index == view.index { return cache.catalog }
-      var catalog = Catalog(view.catalogRecords)
+      var catalog = Catalog(CatalogProjection.catalogRecords(in: view))
       catalog.version = (cache?.catalog.version ?? 0) + 1
       cache = (view.index, catalog)
       return catalog

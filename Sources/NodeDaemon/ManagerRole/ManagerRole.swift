@@ -72,7 +72,7 @@ struct ManagerRole: NodeRole {
     var parts = RoleParts(connect: { try await WarrenClient.connected(to: configuration.socket, $0) })
     parts.foundation = control.services + [managers, ClockGuard(log: log, now: { .now }, logger: logger)]
     parts.checks = [SelfCheck("store") { _ = try await log.readBarrier() }]
-    parts.certificateExpiries = { store.view.certificateExpiries(now: store.now()) }
+    parts.certificateExpiries = { CertificateQueries.certificateExpiries(now: store.now(), in: store.view) }
     parts.conditions = { control.duties.conditionReader.conditions(in: store.view) }
     parts.standbyAges = { control.duties.conditionReader.standbyAges(in: store.view, now: .now) }
     if let standing = listening.standing {

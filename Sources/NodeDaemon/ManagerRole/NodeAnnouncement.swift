@@ -48,7 +48,7 @@ struct NodeAnnouncement: Service {
     do {
       try await store(keys: keys)
       // Before the first service can be created.
-      try await store.update { try $0.admitNodesToNetwork() }
+      try await store.update { try AddressRules.admitNodesToNetwork(in: &$0) }
     } catch let error as WarrenError where error.code == .resourceExhausted {
       guard let known = store.view.node(configuration.nodeID), (keys ?? []).allSatisfy(known.keys.contains) else { throw error }
       logger.warning("node.announcement.postponed", metadata: ["reason": "\(error)"])

@@ -31,20 +31,20 @@ import Testing
 
   @Test func onlyNodesWithTheLatestContentAreAsked() throws {
     var transaction = try cluster()
-    try transaction.record(first, on: "w1")
-    try transaction.noteCopy(of: first, to: "w2")
+    try ImageRecords.record(first, on: "w1", in: &transaction)
+    try ImageRecords.noteCopy(of: first, to: "w2", in: &transaction)
     #expect(sources(transaction.view) == ["w1", "w2"])
-    try transaction.record(second, on: "w2")
-    try transaction.noteCopy(of: first, to: "m1")
+    try ImageRecords.record(second, on: "w2", in: &transaction)
+    try ImageRecords.noteCopy(of: first, to: "m1", in: &transaction)
     #expect(sources(transaction.view) == ["w2"])
   }
 
   @Test func aRecordGoesWithItsLastNode() throws {
     var transaction = try cluster()
-    for node in ["w1", "w2", "removed"] { try transaction.record(first, on: NodeID(node)) }
-    try transaction.forgetImages(["web:1"], on: "w1")
+    for node in ["w1", "w2", "removed"] { try ImageRecords.record(first, on: NodeID(node), in: &transaction) }
+    try ImageRecords.forgetImages(["web:1"], on: "w1", in: &transaction)
     #expect(sources(transaction.view) == ["w2"])
-    try transaction.forgetImages(["web:1"], on: "w2")
+    try ImageRecords.forgetImages(["web:1"], on: "w2", in: &transaction)
     #expect(transaction.view.images.isEmpty)
   }
 }

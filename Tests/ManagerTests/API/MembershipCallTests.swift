@@ -67,7 +67,7 @@ import WarrenProto
       #expect(fixture.store.view.node("m2")?.leaving == true)
       #expect(try await remove(), "asked again because the answer was lost")
       try await fixture.store.update { transaction in
-        if let node = transaction.view.node("m2") { try transaction.removeNode(node) }
+        if let node = transaction.view.node("m2") { try NodeRemoval.removeNode(node, in: &transaction) }
       }
       #expect(try await !remove())
     }

@@ -41,7 +41,7 @@ import Testing
 
   private func add(_ name: String) async throws {
     let receiver = AlertReceiver(id: Identifier(name), name: name)
-    try await store.update { try $0.add(receiver, url: "https://h.example/\(name)", sealer: sealer) }
+    try await store.update { try AlertRules.add(receiver, url: "https://h.example/\(name)", sealer: sealer, in: &$0) }
   }
 
   /// One leadership. The deadline of a request passes only if `deadlines` is the loop's clock.

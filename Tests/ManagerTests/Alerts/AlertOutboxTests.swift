@@ -120,7 +120,7 @@ import Testing
   @Test mutating func allSilencesEndWithoutATarget() throws {
     try site.silence("n1", seconds: 300)
     try site.silence("", seconds: 0)
-    #expect(site.cluster.view.silences(at: site.cluster.now).isEmpty)
+    #expect(AlertRules.silences(at: site.cluster.now, in: site.cluster.view).isEmpty)
   }
 
   @Test mutating func retryAfterHoldsForTheNextLeader() throws {

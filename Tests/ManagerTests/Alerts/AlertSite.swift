@@ -99,7 +99,7 @@ struct AlertSite {
 
   mutating func silence(_ target: String, seconds: Int) throws {
     let now = cluster.now
-    try cluster.update { try $0.silence(target, for: .seconds(seconds), now: now) }
+    try cluster.update { try AlertRules.silence(target, for: .seconds(seconds), now: now, in: &$0) }
   }
 
   /// Only what is stored survives.

@@ -214,11 +214,11 @@ import Testing
     try site.cluster.addNode("n2")
     var faults = NodeFaults()
     faults.unreachablePeers = ["n2"]
-    try site.cluster.update { try $0.record(faults, of: "n1") }
+    try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
     faults.unreachablePeers = ["n1"]
     faults.isDiskLow = true
     faults.certificateExpiresAt = site.cluster.now + .seconds(86_400)
-    try site.cluster.update { try $0.record(faults, of: "n2") }
+    try site.cluster.update { try NodeReports.record(faults, of: "n2", in: &$0) }
     #expect(site.kinds.sorted() == ["certificate-expiring", "disk-low", "mesh-broken"])
     try site.lose("n2")
     #expect(site.kinds == ["node-down"])
@@ -229,7 +229,7 @@ import Testing
     try site.change(node: "m1") { $0.roles = [.manager] }
     var faults = NodeFaults()
     faults.unreachablePeers = ["m1"]
-    try site.cluster.update { try $0.record(faults, of: "n1") }
+    try site.cluster.update { try NodeReports.record(faults, of: "n1", in: &$0) }
     #expect(site.kinds.isEmpty)
     try site.cluster.addNode("n2")
     #expect(site.kinds == ["mesh-broken"])
@@ -241,7 +241,7 @@ import Testing
       let chain = try authority.issue(
         NodeIdentity(cluster: "c", node: NodeID(name), role: .admin), for: P256.Signing.PrivateKey().publicKey,
         now: site.cluster.now, validity: .seconds(days * 86_400))
-      try site.cluster.update { try $0.record(context: name, chain[0]) }
+      try site.cluster.update { try NodeReports.record(context: name, chain[0], in: &$0) }
     }
     try export("laptop", days: 90)
     try export("ci", days: 7)

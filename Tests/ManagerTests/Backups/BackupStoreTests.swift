@@ -83,7 +83,7 @@ import Testing
   @Test mutating func aPolicyOutlivesItsServiceButNotItsRemovalFromTheFile() throws {
     run("app", ["media"], backups: ["/media": BackupPolicy(.off)])
     var transaction = StoreTransaction(base: view)
-    try transaction.alignBackups()
+    try BackupRecords.alignBackups(in: &transaction)
     view = transaction.view
     view.remove(try #require(view.service("app")))
     #expect(covered.isEmpty)
@@ -93,13 +93,13 @@ import Testing
 
   @Test mutating func onlyCurrentNodesWithDataGetTheNodePassword() throws {
     run("db", ["rows"])
-    let plan = try #require(view.backupPlans(of: "n1", sealer: sealer).first)
+    let plan = try #require(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).first)
     #expect(plan.access.password == "node" && plan.destination.sealedCredentials.isEmpty)
-    #expect(view.backupPlans(of: "n2", sealer: sealer).isEmpty)
+    #expect(BackupPlans.backupPlans(of: "n2", sealer: sealer, in: view).isEmpty)
     var old = try #require(view.node("n1"))
     old.description.featureLevel = .commands
     view.set(old)
-    #expect(view.backupPlans(of: "n1", sealer: sealer).isEmpty)
+    #expect(BackupPlans.backupPlans(of: "n1", sealer: sealer, in: view).isEmpty)
   }
 
   @Test mutating func aBackupIsOverdueSixHoursAfterItsTime() {
@@ -143,7 +143,7 @@ import Testing
     }
     snapshots[2].cluster = "other"
     snapshots[3].generation = "restored"
-    #expect(try view.expired(of: snapshots, at: "d", now: hour(9)).map(\.id) == ["4"])
+    #expect(try BackupPruning.expired(of: snapshots, at: "d", now: hour(9), in: view).map(\.id) == ["4"])
 
     // Nor is what was copied together with another volume's last good snapshot.
     record("former") { $0.snapshotID = "1" }
@@ -151,6 +151,6 @@ import Testing
       snapshots[index].moment = "shared"
       snapshots[index].members = 2
     }
-    #expect(try view.expired(of: snapshots, at: "d", now: hour(9)).map(\.id) == ["0"])
+    #expect(try BackupPruning.expired(of: snapshots, at: "d", now: hour(9), in: view).map(\.id) == ["0"])
   }
 }

@@ -53,7 +53,7 @@ import Testing
     let warnings = try site.importing(newer.pem, key: newer.key)
     #expect(warnings.contains { $0.hasPrefix("certificate zz.example.com also has") })
     let older = try #require(site.view.certificates.named("zz.example.com")?.issued)
-    #expect(site.view.hostCertificates(now: site.now)[app]?.expiresAt == older.notAfter)
+    #expect(CertificateQueries.hostCertificates(now: site.now, in: site.view)[app]?.expiresAt == older.notAfter)
   }
 
   @Test func aRunningOrderDoesNotReplaceAnImport() throws {

@@ -41,14 +41,16 @@ import Testing
     let secret = ClusterSecret(id: "s", name: "dns")
     let value = try sealer.seal(Array("A_KEY=1".utf8), as: secret, in: store.view)
     try await store.update { try $0.put(cluster) }
-    try await store.update { try $0.put(secret, value: value) }
+    try await store.update { try SecretRules.put(secret, value: value, in: &$0) }
     try await add(provider: "one")
   }
 
   private func add(provider: String) async throws {
     var dns = DNSChallenge(provider: provider)
     dns.secret = "dns"
-    _ = try await store.update { try $0.addCertificate(names: ["a.example.com"], dns: dns, sealer: sealer) }
+    _ = try await store.update {
+      try CertificateChanges.addCertificate(names: ["a.example.com"], dns: dns, sealer: sealer, in: &$0)
+    }
   }
 
   /// Runs the loop until the certificate is stored.

@@ -25,7 +25,7 @@ final class CertificateSite {
 
   /// The first names of what the proxies get.
   var served: [String] {
-    stack.view.certificateRecords(sealer: stack.sealer).compactMap { record -> String? in
+    CertificateQueries.certificateRecords(sealer: stack.sealer, in: stack.view).compactMap { record -> String? in
       if case .certificate(let served) = record { view.certificates[Identifier(served.id)]?.name } else { nil }
     }.sorted()
   }
@@ -49,17 +49,22 @@ final class CertificateSite {
   }
 
   func start(proxiesAnswer: Bool = true) throws -> [StartedOrder] {
-    try update { try $0.reconcileCertificates(running: [], sealer: stack.sealer, now: now) }
-    return try update { try $0.startOrders(proxiesAnswer: proxiesAnswer, hasLego: failure != .legoMissing, now: now) }
+    try update { try CertificateOrders.reconcileCertificates(running: [], sealer: stack.sealer, now: now, in: &$0) }
+    return try update {
+      try CertificateOrders.startOrders(
+        proxiesAnswer: proxiesAnswer, hasLego: failure != .legoMissing, now: now, in: &$0)
+    }
   }
 
   func finish(_ order: StartedOrder) throws {
-    if let failure { return try update { try $0.finish(order, with: .failure(OrderError(failure)), now: now) } }
+    if let failure {
+      return try update { try CertificateOrders.finish(order, with: .failure(OrderError(failure)), now: now, in: &$0) }
+    }
     let made = try TestCertificate(order.certificate.names, from: now + skew * -1, days: days)
     let bundle = try CertificateBundle(chain: Array(made.pem.utf8), key: Array(made.key.utf8))
     var issued = try bundle.sealed(by: stack.sealer, in: view, now: now)
     issued.server = order.settings.acmeServer
-    try update { try $0.finish(order, with: .success(issued), now: now) }
+    try update { try CertificateOrders.finish(order, with: .success(issued), now: now, in: &$0) }
   }
 
   /// Lets the time pass in equal steps.
@@ -74,11 +79,13 @@ final class CertificateSite {
     }
   }
 
-  func state(_ name: String = app) throws -> String { try view.certificateStatus(name, now: now).state }
-  func renew() throws { try update { try $0.requestOrder(of: Self.app, now: now) } }
+  func state(_ name: String = app) throws -> String {
+    try CertificateQueries.certificateStatus(name, now: now, in: view).state
+  }
+  func renew() throws { try update { try CertificateChanges.requestOrder(of: Self.app, now: now, in: &$0) } }
 
   func delete(_ name: String = app, force: Bool = false) throws {
-    try update { try $0.deleteCertificate(name, force: force, now: now) }
+    try update { try CertificateChanges.deleteCertificate(name, force: force, now: now, in: &$0) }
   }
 
   func setSecret(_ text: String) throws {
@@ -89,13 +96,15 @@ final class CertificateSite {
     if view.secret(.secret, named: "dns") == nil { try setSecret("A_TOKEN=one") }
     var dns = DNSChallenge(provider: provider)
     dns.secret = "dns"
-    try update { try $0.addCertificate(names: names, dns: dns, sealer: stack.sealer) }
+    try update { try CertificateChanges.addCertificate(names: names, dns: dns, sealer: stack.sealer, in: &$0) }
   }
 
   @discardableResult
   func importing(_ chain: String, key: String) throws -> [String] {
     try update {
-      try $0.importCertificate(chain: Array(chain.utf8), key: Array(key.utf8), sealer: stack.sealer, now: now).warnings
+      try CertificateChanges.importCertificate(
+        chain: Array(chain.utf8), key: Array(key.utf8), sealer: stack.sealer, now: now, in: &$0
+      ).warnings
     }
   }
 

@@ -175,7 +175,8 @@ import WarrenProto
     #expect(site.served == [app])
     try site.stack.delete("keys")
     let secret = try site.view.findSecret(.secret, "dns")
-    #expect(site.refusal { try site.update { try $0.delete(secret) } }.contains("renew certificate \(app)"))
+    #expect(
+      site.refusal { try site.update { try SecretRules.delete(secret, in: &$0) } }.contains("renew certificate \(app)"))
   }
 
   @Test func badAdditionsAreRefused() {

@@ -122,7 +122,7 @@ import Testing
     try site.pass(2)
     #expect(site.received.first?.condition.summary.contains("as of 1970-01-01T00:01:00Z") == true)
     old = try site.cluster.view.findVolume("old")
-    if byDeletion { try site.cluster.update { try $0.delete(old, now: at) } }
+    if byDeletion { try site.cluster.update { try VolumeRecords.delete(old, now: at, in: &$0) } }
     try site.pass(120)
     #expect(site.messages == ["+failed-over", "-failed-over"])
   }

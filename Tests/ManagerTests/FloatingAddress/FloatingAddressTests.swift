@@ -78,11 +78,11 @@ import Testing
   }
 
   @Test mutating func peersAreTheOtherWorkersOfTheLANEvenWhenDown() throws {
-    #expect(site.cluster.view.addressRecords(of: "n1").isEmpty)
+    #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view).isEmpty)
     try enable()
     try site.lose("n2")
     let plan = AddressPlan(ip: ip, peers: [IPv4Address("192.168.1.12")!])
-    #expect(site.cluster.view.addressRecords(of: "n1") == [IngressRecord.address(plan)])
+    #expect(AddressProjection.addressRecords(of: "n1", in: site.cluster.view) == [IngressRecord.address(plan)])
   }
 
   @Test mutating func twoHoldersAreAConditionOnlyIfBothStayUp() throws {

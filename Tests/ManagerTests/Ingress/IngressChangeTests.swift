@@ -58,7 +58,7 @@ import WarrenProto
     var fixture = try StackFixture()
     try fixture.publish(StackFixture.service("own"), stack: IngressProxy.stack)
     #expect(throws: WarrenError.self) { try fixture.enableIngress() }
-    let operation = try fixture.cluster.update { try $0.disableIngress() }
+    let operation = try fixture.cluster.update { try StackOperations.disableIngress(in: &$0) }
     #expect(operation == nil)
     try fixture.delete(IngressProxy.stack)
     try fixture.enableIngress()

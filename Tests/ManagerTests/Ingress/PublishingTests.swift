@@ -37,7 +37,7 @@ import Testing
     for name in ["a", "b"] {
       var transaction = StoreTransaction(base: view)
       try transaction.put(ClusterService(id: ServiceID(name), spec: try StackFixture.published(name, "x.test:80")))
-      _ = try transaction.claimHosts(of: [ServiceID(name)])
+      _ = try IngressRules.claimHosts(of: [ServiceID(name)], in: &transaction)
       commands.append(transaction.command(at: .epoch))
     }
     _ = try view.apply(commands[0], index: 9000)

@@ -100,7 +100,7 @@ import WarrenProto
     task.address = IPv4Address("10.0.0.9")
     #expect(task.spec.ports.isEmpty)
     #expect(try #require(TaskEndpoint(task)).service != task.serviceID)
-    #expect(Catalog(stack.view.catalogRecords).task(task.id) == nil)
+    #expect(Catalog(CatalogProjection.catalogRecords(in: stack.view)).task(task.id) == nil)
     #expect(throws: WarrenError.self) { try run { $0.servicePorts = true } }
   }
 

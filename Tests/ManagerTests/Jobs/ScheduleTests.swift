@@ -46,7 +46,8 @@ import Testing
 
   private mutating func control(_ action: ServiceControl.Action) throws {
     let service = try #require(cluster.view.service("job"))
-    try cluster.update { [now = cluster.now] in try $0.control(service, action, grace: nil, now: now) }
+    try cluster.update { [now = cluster.now] in try ControlRules.control(service, action, grace: nil, now: now, in: &$0)
+    }
   }
 
   @Test mutating func eachTimeRunsOnceUnderChangingLeaders() throws {
@@ -160,7 +161,7 @@ import Testing
     let verdict = DeployVerdict(of: ["job"], in: cluster.view, since: now, now: now, waitsForNodes: false)
     #expect(verdict.failures.isEmpty && verdict.waiting.isEmpty)
     let web = StackFixture.service("web") { $0.startsAfter = ["job"] }
-    #expect(cluster.view.blockers(of: ClusterService(id: "web", spec: web)).isEmpty)
+    #expect(StartGate.blockers(of: ClusterService(id: "web", spec: web), in: cluster.view).isEmpty)
   }
 
   @Test mutating func anUpdateReachesARunThatFitsNoNode() throws {

@@ -22,19 +22,19 @@ import Testing
     node.description.underlay = Underlay(publicKey: Array(id.rawValue.utf8))
     node.description.underlay?.routes = try routes.map { try IPv4Subnet($0) }
     try transaction.put(node)
-    try transaction.admitNodesToNetwork()
+    try AddressRules.admitNodesToNetwork(in: &transaction)
   }
 
   @discardableResult
   private mutating func addService(_ name: String, replicas: Int = 1, _ change: (inout TaskSpec) -> Void = { _ in }) throws -> ClusterService {
     var spec = APIFixture.spec(name, replicas: replicas)
     change(&spec.task)
-    let service = try transaction.newService(id: ServiceID(name), spec: spec)
-    try transaction.bindNetworks(of: spec.task, service: service.id)
+    let service = try NetworkRules.newService(id: ServiceID(name), spec: spec, in: transaction)
+    try NetworkRules.bindNetworks(of: spec.task, service: service.id, in: &transaction)
     try transaction.put(service)
     transaction = StoreTransaction(base: view)
     _ = try Reconciler(now: .epoch, newID: { .random() }, budget: TransactionBudget()).run([service.id], placement: true, in: &transaction)
-    _ = try transaction.assignAddresses(services: [service.id])
+    _ = try AddressRules.assignAddresses(services: [service.id], in: &transaction)
     return service
   }
 
@@ -43,9 +43,9 @@ import Testing
     try addNode("w1")
     try addService("web", replicas: 2)
     #expect(view.cluster?.range == nil && view.cluster?.featureLevel == .base && view.tasks.allSatisfy { $0.address == nil })
-    #expect(view.networkProblem(of: view.node("w1")!)?.contains("upgrade m1") == true)
+    #expect(AddressRules.networkProblem(of: view.node("w1")!, in: view)?.contains("upgrade m1") == true)
     try addNode("m1", .manager)
-    _ = try transaction.assignAddresses(services: ["web"])
+    _ = try AddressRules.assignAddresses(services: ["web"], in: &transaction)
     #expect(view.cluster?.featureLevel == .networks && view.tasks.allSatisfy { $0.address != nil } && view.service("web")?.virtualIP != nil)
     #expect(view.node("m1")?.relayLane == 1 && view.node("w1")?.relayLane == nil)
   }
@@ -54,8 +54,8 @@ import Testing
     try addNode("m1", .manager, routes: ["10.73.0.0/16"])
     #expect(view.cluster?.range?.description == "10.200.0.0/13")
     try addNode("w1", routes: ["10.201.0.0/24"])
-    #expect(view.networkProblem(of: view.node("w1")!)?.contains("10.201.0.0/24 overlaps") == true)
-    try transaction.create(ClusterNetwork(id: "b", name: "back"))
+    #expect(AddressRules.networkProblem(of: view.node("w1")!, in: view)?.contains("10.201.0.0/24 overlaps") == true)
+    try NetworkRules.create(ClusterNetwork(id: "b", name: "back"), in: &transaction)
     try addService("db", replicas: 3) { $0.networks = [.init(name: "back")] }
     #expect(view.tasks.allSatisfy { $0.nodeID == "m1" })
     try addNode("w1")
@@ -94,7 +94,7 @@ import Testing
 
   @Test mutating func aNodeIsToldOnlyOfItsOwnNetworksAndOfMeshPorts() throws {
     try addNode("m1", .manager)
-    try transaction.create(ClusterNetwork(id: "b", name: "Back"))
+    try NetworkRules.create(ClusterNetwork(id: "b", name: "Back"), in: &transaction)
     let db = try addService("db") { $0.networks = [.init(name: "BACK")] }
     let before = view.tasks(ofService: db.id)[0]
     var after = before
@@ -111,7 +111,7 @@ import Testing
 
   @Test mutating func networksAreInSnapshots() throws {
     try addNode("m1", .manager)
-    try transaction.create(ClusterNetwork(id: "b", name: "back"))
+    try NetworkRules.create(ClusterNetwork(id: "b", name: "back"), in: &transaction)
     try addService("db") { ($0.networks, $0.networkAliases) = ([.init(name: "back", aliases: ["sql"])], ["pg"]) }
     #expect(try StoreView(snapshot: view.encodeSnapshot(), index: 0) == view)
   }
@@ -126,10 +126,10 @@ import Testing
     node.description.underlay?.addresses = ["192.0.2.1"]
     try transaction.put(node)
     let dns = try addService("dns") { $0.networks = [.init(name: "default", address: IPv4Address("172.28.0.2"))] }
-    try view.checkFixedAddresses(of: dns)
+    try FixedAddressRules.check(of: dns, in: view)
     var other = ClusterService(id: "other", spec: APIFixture.spec("other", replicas: replicas))
     other.spec.task.networks = [.init(name: "default", address: IPv4Address(address))]
-    let error = #expect(throws: WarrenError.self) { try view.checkFixedAddresses(of: other) }
+    let error = #expect(throws: WarrenError.self) { try FixedAddressRules.check(of: other, in: view) }
     #expect(error?.message.contains(words) == true)
   }
 
@@ -145,7 +145,9 @@ import Testing
     #expect(throws: WarrenError.self) { try task.validate() }
     task.ports = [PublishedPort(hostPort: 15000, containerPort: 1, transport: .udp)]
     task.ports[0].isMesh = true
-    let error = #expect(throws: WarrenError.self) { try transaction.bindNetworks(of: task, service: "other") }
+    let error = #expect(throws: WarrenError.self) {
+      try NetworkRules.bindNetworks(of: task, service: "other", in: &transaction)
+    }
     #expect(error?.message.contains("taken by service media") == true)
   }
 }

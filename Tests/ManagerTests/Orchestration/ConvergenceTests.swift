@@ -149,7 +149,7 @@ import Testing
       let wanted = cluster.view.tasks(ofService: service.id).filter { $0.desiredState == .running }
       if service.waitsToStart {
         // For one whose task has given up.
-        #expect(!cluster.view.blockers(of: service).isEmpty, comment)
+        #expect(!StartGate.blockers(of: service, in: cluster.view).isEmpty, comment)
         continue
       }
       #expect(wanted.allSatisfy { $0.revision == service.revision && ($0.status.state == .running || $0.hasGivenUp) }, comment)

@@ -7,7 +7,7 @@ import Testing
 @Suite struct RebalanceTests {
   private func rebalance(_ fixture: inout RolloutFixture) throws -> Int {
     let now = fixture.cluster.now
-    return try fixture.cluster.update { try $0.rebalance(now: now).count }
+    return try fixture.cluster.update { try Rebalancing.rebalance(now: now, in: &$0).count }
   }
 
   @Test(arguments: [UpdatePolicy.Order.startFirst, .stopFirst])
@@ -15,7 +15,8 @@ import Testing
     var fixture = try RolloutFixture(replicas: 6, nodes: 2) { $0.update.order = order }
     try fixture.update()
     try fixture.finish()
-    #expect(fixture.cluster.view.rebalanceNote(for: PlanFixture.node("m3"), now: fixture.cluster.now) != nil)
+    #expect(
+      Rebalancing.rebalanceNote(for: PlanFixture.node("m3"), now: fixture.cluster.now, in: fixture.cluster.view) != nil)
     try fixture.cluster.addNode("m3")
     let before = Set(fixture.wanted.map(\.id))
     #expect(try rebalance(&fixture) == 2)

@@ -113,7 +113,7 @@ import WarrenProto
     try await SecretFixture.run { fixture in
       try await fixture.create("db", "one")
       var deletion = StoreTransaction(base: fixture.store.view)
-      try deletion.delete(try deletion.view.findSecret(.secret, "db"))
+      try SecretRules.delete(try deletion.view.findSecret(.secret, "db"), in: &deletion)
       _ = try await fixture.client.createService(SecretFixture.spec("web", secret: "db"))
       var view = fixture.store.view
       #expect(throws: StoreRejection.self) { try view.apply(deletion.command(at: .epoch), index: view.index + 1) }
@@ -159,7 +159,9 @@ import WarrenProto
     try await SecretFixture.run { fixture in
       let promoted = fixture.network.keys.adopting(SealingKeyring())
       let secret = ClusterSecret(id: "s", name: "db")
-      try await fixture.store.update { try $0.put(secret, value: try SecretSealer { promoted }.seal([1], as: secret, in: $0.view)) }
+      try await fixture.store.update {
+        try SecretRules.put(secret, value: try SecretSealer { promoted }.seal([1], as: secret, in: $0.view), in: &$0)
+      }
       #expect(try fixture.sealer.open(secret.currentValue, in: fixture.store.view).data == [1])
       try await NodeAdmission(store: fixture.store, now: { NetworkFixture.start }) { promoted }.rotateAuthority()
       #expect(try NodeAdmission.authority(in: fixture.store.view, fixture.network.keys).trust.isRotating)

@@ -89,7 +89,8 @@ import WarrenProto
       #expect(try await other.next() == .complete([]))
 
       try await fixture.store.update {
-        _ = try $0.updateCredentials(of: $0.view.findVolume("docs"), to: Self.options("new"), fixture.sealer)
+        _ = try VolumeCredentials.updateCredentials(
+          of: $0.view.findVolume("docs"), to: Self.options("new"), fixture.sealer, in: &$0)
       }
       let changed = try #require(try await worker.next())
       #expect(changed.tasks.isEmpty && changed.secrets.updated.map(\.data) == [Self.options("new").encoded])

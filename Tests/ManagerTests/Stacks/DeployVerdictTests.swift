@@ -101,7 +101,9 @@ import WarrenProto
 
   private mutating func control(_ action: ServiceControl.Action) throws {
     let now = cluster.now
-    for service in cluster.services { try cluster.update { try $0.control(service, action, grace: nil, now: now) } }
+    for service in cluster.services {
+      try cluster.update { try ControlRules.control(service, action, grace: nil, now: now, in: &$0) }
+    }
     cluster.loseLeader()
     try cluster.work()
   }
@@ -146,7 +148,7 @@ import WarrenProto
     try add("web") { $0.task.restart.condition = restart }
     try report("web") { $0.state = state }
     let service = cluster.services[0]
-    try cluster.update { try $0.startEndedTasks(of: service, now: .epoch) }
+    try cluster.update { try ControlRules.startEndedTasks(of: service, now: .epoch, in: &$0) }
     try cluster.work()
     #expect((task("web") == nil) == (state == .complete && restart == .none))
   }

@@ -36,7 +36,7 @@ struct StackFixture {
       var node = try #require(transaction.view.node("n1"))
       node.description.underlay = Underlay(publicKey: [1])
       try transaction.put(node)
-      try transaction.admitNodesToNetwork()
+      try AddressRules.admitNodesToNetwork(in: &transaction)
     }
   }
 
@@ -142,7 +142,7 @@ struct StackFixture {
     try cluster.update { transaction in
       let new = try ServiceUpdate(request).apply(to: old, in: &transaction, now: now)
       try transaction.put(new)
-      try transaction.followUpdate(ofJob: old, to: new)
+      try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction)
     }
     try settle()
   }
@@ -163,7 +163,9 @@ struct StackFixture {
       try cluster.work()
       try runWorker()
       try cluster.work()
-      for name in view.outdatedStacks() { try cluster.update { try $0.syncStack(name) } }
+      for name in StackAdoption.outdatedStacks(in: view) {
+        try cluster.update { try StackRecords.syncStack(name, in: &$0) }
+      }
       try runOperations()
       if view.index == before { return }
       try cluster.work()

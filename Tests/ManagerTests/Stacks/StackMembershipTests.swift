@@ -10,7 +10,7 @@ import Testing
   init() throws { fixture = try StackFixture() }
 
   @Test mutating func aStackNamesItsMembersAndWhatItBorrows() throws {
-    try fixture.cluster.update { try $0.create(ClusterNetwork(id: "p", name: "proxy")) }
+    try fixture.cluster.update { try NetworkRules.create(ClusterNetwork(id: "p", name: "proxy"), in: &$0) }
     var file = StackFixture.database()
     file.services[0].task.networks.append(NetworkAttachment(name: "proxy"))
     file.externals = [ObjectName(.network, "proxy")]

@@ -107,13 +107,13 @@ import Testing
 
   @Test mutating func itDoesNotStartOnADeletedVolume() throws {
     try fixture.deploy(.init(services: [StackFixture.service("web")]), prunes: true)
-    try fixture.cluster.update { try $0.delete(try $0.view.findVolume("data"), now: .epoch) }
+    try fixture.cluster.update { try VolumeRecords.delete(try $0.view.findVolume("data"), now: .epoch, in: &$0) }
     #expect(refusal()?.message.contains("volume data has been deleted") == true)
   }
 
   @Test mutating func aSecretThatWasDeletedByHandStaysDeleted() throws {
     try fixture.deploy(.init(services: [StackFixture.service("db")]))
-    try fixture.cluster.update { try $0.delete(try $0.view.findSecret(.secret, "key")) }
+    try fixture.cluster.update { try SecretRules.delete(try $0.view.findSecret(.secret, "key"), in: &$0) }
     #expect(view.secretValues.isEmpty)
     #expect(refusal()?.code == .failedPrecondition)
   }

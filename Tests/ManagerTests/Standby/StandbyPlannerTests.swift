@@ -25,7 +25,9 @@ import WarrenProto
   }
 
   @Test func onlyItsTwoNodesGetTheKey() {
-    let keys = ["n1", "n2", "n3"].map { site.view.standbyPlans(of: NodeID($0), sealer: site.sealer).map(\.key) }
+    let keys = ["n1", "n2", "n3"].map {
+      StandbyPlanner.standbyPlans(of: NodeID($0), sealer: site.sealer, in: site.view).map(\.key)
+    }
     #expect(keys[0] == keys[1])
     #expect(keys.map { $0.map(\.count) } == [[32], [32], []])
   }
@@ -71,9 +73,11 @@ import WarrenProto
     #expect(site.group == before)
     try site.volumes { $0.standby = nil }
     #expect(site.group?.standbyNode == "n2")
-    site.refuses("only copy") { _ = try site.view.standbyNotes(forRemovalOf: "n2", force: false) }
-    site.refuses("only copy") { _ = try site.update { try $0.removeStandby(of: "wal", force: false) } }
-    try site.update { try $0.removeStandby(of: "wal", force: true) }
+    site.refuses("only copy") { _ = try StandbyGuards.standbyNotes(forRemovalOf: "n2", force: false, in: site.view) }
+    site.refuses("only copy") {
+      _ = try site.update { try StandbyPolicies.removeStandby(of: "wal", force: false, in: &$0) }
+    }
+    try site.update { try StandbyPolicies.removeStandby(of: "wal", force: true, in: &$0) }
     #expect(site.group == nil)
   }
 

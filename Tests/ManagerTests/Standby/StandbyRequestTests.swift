@@ -64,7 +64,7 @@ import WarrenProto
   @Test func theLaterOfFileAndCommandHolds() throws {
     var policy = StandbyPolicy()
     #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains(StandbyPolicy.lossWarning))
-    try site.update { try $0.removeStandby(of: "rows", force: false) }
+    try site.update { try StandbyPolicies.removeStandby(of: "rows", force: false, in: &$0) }
     #expect(try site.deploy { $0.standbys["/rows"] = policy }.contains("stays as 'warren volume update' set it"))
     #expect(site.group == nil)
     policy.interval = .seconds(5)

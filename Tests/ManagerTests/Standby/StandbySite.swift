@@ -55,7 +55,9 @@ final class StandbySite {
   /// - Returns: the warnings.
   @discardableResult
   func enable(_ name: String = "rows", _ change: (inout Warren_V1_StandbyPolicy) -> Void = { _ in }) throws -> String {
-    try update { try $0.setStandby(.with(change), of: name, sealer: sealer, now: now) }.map(\.text).joined()
+    try update { try StandbyPolicies.setStandby(.with(change), of: name, sealer: sealer, now: now, in: &$0) }.map(
+      \.text
+    ).joined()
   }
 
   func align(silent: Set<NodeID> = []) throws {

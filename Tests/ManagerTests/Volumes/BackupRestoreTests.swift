@@ -36,7 +36,7 @@ extension VolumeFixture {
 
   fileprivate func restore(_ request: RestoreRequest = RestoreRequest(.volume, name: "data")) async throws -> String {
     let plan = request.scope == .lost ? nil : try await plan(request)
-    return try await store.update { try $0.startRestore(request, plan: plan) }.rawValue
+    return try await store.update { try RestoreSteps.startRestore(request, plan: plan, in: &$0) }.rawValue
   }
 
   /// The service `web` with the relative path `./files`, which is `/srv/files` on n1.

@@ -120,7 +120,7 @@ import WarrenAPI
       #expect(fixture.store.view.node("w1")?.keys == [shown.certificate.keyFingerprint])
       try await fixture.store.update { transaction in
         for id in ["w1", "w2"] as [NodeID] {
-          if let node = transaction.view.node(id) { try transaction.removeNode(node) }
+          if let node = transaction.view.node(id) { try NodeRemoval.removeNode(node, in: &transaction) }
         }
       }
       _ = try await fixture.join("w2", token: try await fixture.token()).run()

@@ -60,7 +60,7 @@ import WarrenProto
       let request = try Self.request("w1", token: token, key: P256.Signing.PrivateKey())
       _ = try await Self.send(request, to: fixture)
       try await fixture.store.update { transaction in
-        if let node = transaction.view.node("w1") { try transaction.removeNode(node) }
+        if let node = transaction.view.node("w1") { try NodeRemoval.removeNode(node, in: &transaction) }
       }
       let refusal = await status { _ = try await Self.send(request, to: fixture) }
       #expect(refusal?.code == .permissionDenied && refusal?.message.contains("of a node that was removed") == true)

@@ -55,7 +55,7 @@ extension DataCluster {
   @discardableResult
   func rollBack(service name: String) throws -> [Finding] {
     var service = try find(name)
-    var plan = DataPlan(survey: ask(view.pathsToSurvey(forRollbackOf: service)), now: now)
+    var plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(forRollbackOf: service, in: view)), now: now)
     plan.remakesPaths = false
     return try change([name]) {
       try update { transaction in
@@ -145,11 +145,11 @@ extension DataCluster {
     guard view.service(named: spec.name) == nil else {
       return try update(spec.name, .with { $0.spec = spec.wire }, on: node)
     }
-    let plan = DataPlan(survey: ask(view.pathsToSurvey(for: [spec])), localNode: node, now: now)
+    let plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(for: [spec], in: view)), localNode: node, now: now)
     let id: ServiceID = newID()
     return try change([spec.name]) {
       try update { transaction in
-        _ = try transaction.createService(id: id, spec: spec)
+        _ = try ServiceCreation.createService(id: id, spec: spec, in: &transaction)
         return try plan.apply(to: [id], in: &transaction)
       }
     }

@@ -25,7 +25,7 @@ extension DataCluster {
   /// - Returns: the names of those that it has deleted.
   @discardableResult
   func prune(all: Bool) throws -> [String] {
-    let keepers = bug == .prunesByUsers ? view.volumeUsers() : view.volumeKeepers()
+    let keepers = bug == .prunesByUsers ? view.volumeUsers() : VolumeUsage.volumeKeepers(in: view)
     let unused = records.filter { keepers[$0.id] == nil && !$0.isPath && $0.origin == nil && (all || $0.owner != nil) }
     judge.notePrune(all: all, view)
     var deleted: [String] = []
@@ -39,7 +39,9 @@ extension DataCluster {
   }
 
   func undelete(_ found: DataSurvey.Found, replaces: Bool = false) throws {
-    let outcome = try update { try $0.undelete(found.copy, on: found.node, as: nil, replaces: replaces, now: now) }
+    let outcome = try update {
+      try VolumeUndeleter.undelete(found.copy, on: found.node, as: nil, replaces: replaces, now: now, in: &$0)
+    }
     reach(found.node)?.disk.update(found.copy.dataID) { $0.deletedAt = nil }
     for location in outcome.replaced.compactMap({ $0.location(toTrash: true, now: now) }) {
       if replaces { judge.noteDeletion(of: location, isFinal: false) }
@@ -49,7 +51,7 @@ extension DataCluster {
   }
 
   func adopt(_ found: DataSurvey.Found) throws {
-    try update { _ = try $0.adopt(found.copy, on: found.node, as: found.copy.name, now: now) }
+    try update { _ = try VolumeRecords.adopt(found.copy, on: found.node, as: found.copy.name, now: now, in: &$0) }
     judge.noteReturn(of: found.copy, on: found.node, isAnonymous: view.volume(named: found.copy.name)?.owner != nil)
   }
 
@@ -80,7 +82,9 @@ extension DataCluster {
     let plan = DataPlan(survey: ask(volume.isPath ? [volume.path] : nil), now: now)
     return try change(volume.isPath ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
       let before = view
-      let findings = try update { try volume.isPath ? plan.release(volume, in: &$0) : $0.release(volume, now: now) }
+      let findings = try update {
+        try volume.isPath ? plan.release(volume, in: &$0) : VolumeRecords.release(volume, now: now, in: &$0)
+      }
       let directory = volume.hostPath ?? ModelDisk.directory(of: volume.dataID)
       if volume.options.isEmpty { try judge.checkRelease(of: directory, on: node, before, findings) }
       judge.noteGivenUp(volume.name, at: directory, on: node)
@@ -106,7 +110,7 @@ extension DataCluster {
           target.disk.make(ModelDisk.directory(of: new) + directory.dropFirst(old.count), marker: marker)
         }
       }
-      try update { try $0.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now) }
+      try update { try VolumeLocks.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now, in: &$0) }
       if let location = volume.location { dispose(of: location) }
     }
   }
@@ -122,9 +126,9 @@ extension DataCluster {
       volume.usedAt = now
       volume.nodeID = target.id
       volume.hasData = true
-      try update { try $0.create(volume) }
+      try update { try VolumeRecords.create(volume, in: &$0) }
     } else if let locked = try lock([volume]).first, let new = locked.transfer?.dataID {
-      try update { try $0.switchToCopy(of: locked, on: target.id, now: now) }
+      try update { try VolumeLocks.switchToCopy(of: locked, on: target.id, now: now, in: &$0) }
       if let location = locked.location(toTrash: !isFinal, now: now) {
         if replaces { judge.noteDeletion(of: location, isFinal: isFinal) }
         dispose(of: location)
@@ -148,7 +152,7 @@ extension DataCluster {
   /// - Returns: the volumes as they are once no task uses them.
   private func lock(_ volumes: [ClusterVolume]) throws -> [ClusterVolume] {
     let prefix = (newID() as VolumeID).rawValue
-    try update { try $0.lock(volumes, action: "copied", prefix: prefix, term: 1, now: now) }
+    try update { try VolumeLocks.lock(volumes, action: "copied", prefix: prefix, term: 1, now: now, in: &$0) }
     for _ in 0..<10 where !view.tasks(using: volumes).isEmpty || machines.contains(where: \.isStopping) { try tick() }
     guard view.tasks(using: volumes).isEmpty else {
       throw DataViolation(.progress, "the users of a locked volume do not stop")
@@ -158,7 +162,7 @@ extension DataCluster {
 
   private func removeRecord(_ volume: ClusterVolume) throws {
     try update { transaction in
-      try transaction.delete(volume, now: now)
+      try VolumeRecords.delete(volume, now: now, in: &transaction)
       if volume.hasData, !volume.isPath, reach(volume.nodeID) == nil { throw Self.unreachable }
     }
   }

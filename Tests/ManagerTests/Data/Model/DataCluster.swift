@@ -142,12 +142,12 @@ final class DataCluster {
 
   /// As `DataUpkeep` does.
   private func disposeOfVolumes() throws {
-    for volume in view.volumes where volume.disposal != nil && view.isDisposable(volume) {
+    for volume in view.volumes where volume.disposal != nil && DataUpkeep.isDisposable(volume, in: view) {
       if let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil {
         guard reach(location.node) != nil else { continue }
         dispose(of: location)
       }
-      try update { try $0.discard(volume, now: now) }
+      try update { try VolumeRecords.discard(volume, now: now, in: &$0) }
     }
   }
 
@@ -163,10 +163,10 @@ final class DataCluster {
     guard let cluster = view.cluster, cluster.verifiesData || cluster.restoration != nil else { return [] }
     var findings: [Finding] = []
     let repair = RecordRepair(survey: survey([]), now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
-    for subject in view.subjectsOfRepair() where bug != .skipsVerification {
+    for subject in DataUpkeep.subjectsOfRepair(in: view) where bug != .skipsVerification {
       findings += try update { try repair.repair(subject, in: &$0) }
     }
-    while try !update({ try $0.endVerification() }) {}
+    while try !update({ try DataUpkeep.endVerification(in: &$0) }) {}
     trace += findings.map { "    \($0.kind): \($0.text)" }
     return findings
   }
@@ -204,7 +204,7 @@ final class DataCluster {
   /// The node is removed, and its machine joins under another name with the disks that it had.
   func rejoin(_ number: Int) throws {
     let machine = machine(number)
-    if let node = view.node(machine.id) { try update { try $0.removeNode(node) } }
+    if let node = view.node(machine.id) { try update { try NodeRemoval.removeNode(node, in: &$0) } }
     machine.containers = []
     machine.names.append(NodeID("n\(number)r\(machine.names.count)"))
     judge.noteRejoin(of: machine, view)
@@ -225,7 +225,9 @@ final class DataCluster {
     agenda = Agenda()
     agenda.begin(with: view.nodes, view.services)
     for machine in machines {
-      for node in machine.names.dropLast().compactMap(view.node) { try update { try $0.removeNode(node) } }
+      for node in machine.names.dropLast().compactMap(view.node) {
+        try update { try NodeRemoval.removeNode(node, in: &$0) }
+      }
       if machine.names.count > 1 { judge.noteRejoin(of: machine, view) }
       if machine.isConnected { try register(machine) } else { try cutOff(machine.number) }
     }
@@ -252,10 +254,10 @@ final class DataCluster {
       manager.description.featureLevel = .current
       try update { try $0.put(manager) }
     }
-    for name in view.outdatedStacks() { try update { try $0.syncStack(name) } }
-    for id in view.servicesToAdopt() { try update { try $0.adoptData(of: id) } }
+    for name in StackAdoption.outdatedStacks(in: view) { try update { try StackRecords.syncStack(name, in: &$0) } }
+    for id in DataUpkeep.servicesToAdopt(in: view) { try update { try DataAdoption.adoptData(of: id, in: &$0) } }
     for volume in view.volumes where volume.usedAt == nil && volume.hasData && volume.origin == nil {
-      try update { try $0.adoptCopy(volume.id) }
+      try update { try DataAdoption.adoptCopy(volume.id, in: &$0) }
     }
     judge.isLenient = false
   }

@@ -1,0 +1,34 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+package import X509
+
+/// Facts that are stored only for conditions. An older manager keeps them as unknown fields, so they need no level.
+package enum NodeReports {
+  private static let mostContexts = 100
+  /// A shorter context is meant to expire.
+  private static let shortestWatchedContext = Duration.seconds(30 * 86_400)
+
+  /// Changes nothing if they are known.
+  package static func record(_ faults: NodeFaults, of id: NodeID, in transaction: inout StoreTransaction) throws {
+    guard var node = transaction.view.node(id) else { return }
+    var faults = faults
+    faults.unreachablePeers = faults.unreachablePeers.prefix(NodeFaults.mostPeers).filter {
+      transaction.view.node($0) != nil
+    }
+    node.faults = faults == NodeFaults() ? nil : faults
+    if node != transaction.view.node(id) { try transaction.put(node) }
+  }
+
+  /// Replaces a context of the same name that expires earlier.
+  package static func record(context name: String, _ certificate: Certificate, in transaction: inout StoreTransaction)
+    throws
+  {
+    guard var cluster = transaction.view.cluster, certificate.validity >= Self.shortestWatchedContext else { return }
+    let known = cluster.contexts
+    if known.contains(where: { $0.name == name && $0.expiresAt >= certificate.expiresAt }) { return }
+    let record = ContextRecord(name: name, serial: certificate.serialText, expiresAt: certificate.expiresAt)
+    cluster.contexts = (known.filter { $0.name != name } + [record]).suffix(Self.mostContexts)
+    try transaction.put(cluster)
+  }
+}

@@ -1,0 +1,29 @@
+package import ClusterModel
+package import ClusterStore
+
+package enum RunEnd {
+  /// - Throws: `failedPrecondition` for a task of a slot, which would only be replaced.
+  package static func endRun(
+    _ task: ClusterTask, removing: Bool, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    guard task.run != nil else {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(task.displayName) was not stopped; it is neither a one-off command nor the run of a job; "
+          + "use 'warren service stop \(task.serviceName)'")
+    }
+    if removing, task.status.state.isTerminal { return try transaction.remove(task) }
+    var task = task
+    task.retiredAt = task.retiredAt ?? now
+    task.desiredState = max(task.desiredState, removing ? .remove : .shutdown)
+    try transaction.put(task)
+  }
+
+  /// With the signal and timeout of the service's stop. As under Compose, one-off commands go on.
+  static func stopJobRuns(of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    for var task in transaction.view.runs(ofService: service.id) where !task.isOneOff && !task.status.state.isTerminal {
+      task.control = service.control
+      try endRun(task, removing: false, now: now, in: &transaction)
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Ties the revision of a service to the revisions of the jobs that it was deployed with.
+package enum AwaitedJobs {
+  /// Makes the service's revision wait for its jobs as they are now. Call it when the whole deploy has been applied.
+  /// - Parameter isUpdated: the deploy gave it this revision. Otherwise a revision that has run waits for nothing.
+  static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
+    guard let old = transaction.view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
+    var service = old
+    service.setAwaitedJobs(
+      jobs(before: service, in: transaction.view).filter {
+        !$0.deleting && !StartGate.hasCompleted($0, in: transaction.view)
+      })
+    if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try transaction.put(service) }
+  }
+
+  /// A job that is forced to run again or is corrected takes the place of the revision that services wait for. One
+  /// that returns to an earlier template does not.
+  package static func followUpdate(
+    ofJob old: ClusterService, to new: ClusterService, in transaction: inout StoreTransaction
+  ) throws {
+    guard new.revision != old.revision, new.spec.task.restart.condition != .any else { return }
+    let returns = old.revisions.contains { $0.number < old.revision && $0.task == new.spec.task }
+    if returns, new.spec.task != old.spec.task { return }
+    for var service in transaction.view.services where !service.awaitedJobs.isEmpty {
+      let indices = service.awaitedJobs.indices.filter {
+        service.awaitedJobs[$0].job == old.spec.name && service.awaitedJobs[$0].jobRevision == old.revision
+      }
+      for index in indices { service.awaitedJobs[index].jobRevision = new.revision }
+      if !indices.isEmpty { try transaction.put(service) }
+    }
+  }
+
+  /// Also those of the services that it starts after: a worker that only names the web service needs its migration too.
+  fileprivate static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
+    var names: Set<String> = []
+    var seen: Set<ServiceID> = [service.id]
+    var open = [service]
+    while let next = open.popLast() {
+      names.formUnion(next.spec.startsAfterCompletion.map { $0.lowercased() })
+      open += next.spec.startsAfter.compactMap(view.service(named:)).filter { seen.insert($0.id).inserted }
+    }
+    return names.sorted().compactMap(view.service(named:)).filter { $0.id != service.id }
+  }
+}

@@ -1,0 +1,50 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+package enum Rebalancing {
+  /// No template has it, so a rollout replaces exactly the tasks that are given it.
+  private static let surplusRevision: UInt64 = 0
+
+  /// Starts a rollout for each service that has surplus tasks. It keeps the revision, the image and the way back.
+  package static func rebalance(now: Timestamp, in transaction: inout StoreTransaction) throws -> [Warren_V1_TaskMove] {
+    let moves = moves(among: Array(transaction.view.nodes), now: now, in: transaction.view)
+    for var task in moves.map(\.task) {
+      task.revision = Self.surplusRevision
+      try transaction.put(task)
+    }
+    for var service in Set(moves.map(\.task.serviceID)).sorted().compactMap(transaction.view.service) {
+      service.rollout = Rollout(.update, from: service.rollout?.from ?? service.revision, to: service.revision, at: now)
+      service.rollout?.isRebalance = true
+      service.imageDigests[Self.surplusRevision] = service.imageDigests[service.revision]
+      try transaction.put(service)
+    }
+    return moves.map { move in
+      .with {
+        $0.taskID = move.task.id.rawValue
+        $0.name = move.task.displayName
+        $0.fromNodeID = move.task.nodeID?.rawValue ?? ""
+        $0.toNodeID = move.to.rawValue
+      }
+    }
+  }
+
+  /// Nil when no task would move to the node that is joining.
+  package static func rebalanceNote(for joining: ClusterNode, now: Timestamp, in view: StoreView) -> String? {
+    // As it will be once it has its session and its addresses.
+    var node = joining
+    node.state = .ready
+    node.blocks = view.nodes.first { !$0.blocks.isEmpty }?.blocks ?? []
+    let count = moves(among: view.nodes.filter { $0.id != node.id } + [node], now: now, in: view).count {
+      $0.to == node.id
+    }
+    if count == 0 { return nil }
+    return "running tasks stay where they are; on a manager, 'warren node rebalance' moves \(count) of them here"
+  }
+
+  fileprivate static func moves(among nodes: [ClusterNode], now: Timestamp, in view: StoreView) -> [Rebalancer.Move] {
+    Rebalancer.moves(services: Array(view.services), tasks: Array(view.tasks), nodes: nodes, now: now)
+  }
+}
