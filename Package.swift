@@ -184,17 +184,68 @@ let package = Package(
         .collections, .metrics, .nioConcurrency, .protobuf,
       ]),
     library(
-      "Manager",
+      "ManagerCore",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
-        "Orchestration", "Raft", "RaftStorage", "RaftTransport", "Restic", "WarrenAPI", "WarrenProto",
-        "Lego", .asn1,
-        .crypto, .grpc, .lifecycle, .logging, .metrics, .nioConcurrency, .nioSSL, .protobuf, .x509,
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "OCI", "Orchestration", "WarrenAPI",
+        "WarrenProto", .grpc, .logging, .metrics, .nioConcurrency, .protobuf,
+      ]),
+    library(
+      "DataRules",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "ManagerCore", "Orchestration", "WarrenAPI", "WarrenProto",
+        .logging, .nioConcurrency,
+      ]),
+    library(
+      "Ingress",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Lego", "ManagerCore", "WarrenAPI", "WarrenProto", .crypto,
+        .logging, .asn1, .x509,
+      ]),
+    library(
+      "Stacks",
+      [
+        "ClusterModel", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore", "OCI", "Orchestration",
+        "WarrenAPI", "WarrenProto", .logging, .metrics, .lifecycle,
+      ]),
+    library(
+      "Protection",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "Orchestration", "Restic",
+        "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
+      ]),
+    library(
+      "NodeMembership",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "ManagerCore", "Orchestration",
+        "Protection", "Raft", "RaftStorage", "RaftTransport", "WarrenAPI", "WarrenProto", .crypto, .logging,
+        .nioConcurrency, .nioSSL, .lifecycle, .asn1, .protobuf, .x509,
+      ]),
+    library(
+      "Conditions",
+      [
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore",
+        "NodeMembership", "Orchestration", "Protection", "Raft", "Stacks", "WarrenAPI", "WarrenProto", .logging,
+        .nioConcurrency, .x509,
+      ]),
+    library(
+      "Dispatching",
+      [
+        "ClusterModel", "ClusterStore", "Conditions", "DataRules", "GRPCSupport", "Ingress", "ManagerCore",
+        "NodeMembership", "Orchestration", "Protection", "Raft", "WarrenAPI", "WarrenProto", .grpc, .logging, .metrics,
+        .nioConcurrency, .lifecycle, .protobuf,
+      ]),
+    library(
+      "Leader",
+      [
+        "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Ingress", "Lego",
+        "ManagerCore", "NodeMembership", "Protection", "Stacks", .logging, .nioConcurrency, .lifecycle,
       ]),
     library(
       "ManagerAPI",
       [
-        "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "Manager", "OCI",
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
+        "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
+        "Leader",
         "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
@@ -212,7 +263,8 @@ let package = Package(
       "NodeDaemon",
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
-        "HostNetwork", "Listeners", "Manager", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
+        "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
+        "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader",
         "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
         .asyncHTTPClient, .nioHTTP1, .nioSSL,
@@ -260,7 +312,8 @@ let package = Package(
     .executableTarget(
       name: "warren-bench",
       dependencies: [
-        "ClusterModel", "ClusterTLS", "GRPCSupport", "Manager", "Raft", "RaftStorage", "RaftTransport", "TestKit", "WarrenAPI", "Worker",
+        "ClusterModel", "ClusterTLS", "GRPCSupport", "Raft", "RaftStorage", "RaftTransport", "TestKit", "WarrenAPI",
+        "Worker",
         "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto",
         .argumentParser, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix, .protobuf,
       ],
@@ -276,7 +329,8 @@ let package = Package(
     testLibrary(
       "TestKit",
       [
-        "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", "Manager", .asn1, .crypto, .logging, .nioConcurrency, .nioSSL,
+        "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto, .logging,
+        .nioConcurrency, .nioSSL,
         .subprocess, .systemPackage, .x509,
       ]),
 
@@ -309,7 +363,10 @@ let package = Package(
     tests(
       "ManagerTests",
       [
-        "Manager", "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport", "ClusterSecurity",
+        "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport",
+        "ClusterSecurity",
+        "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
+        "Leader",
         "WarrenAPI", "TestKit", "Worker",
         "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench", "Lego", .x509,
         .crypto, .grpc, .grpcTransport, .lifecycle,
@@ -327,7 +384,8 @@ let package = Package(
       [
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
         "Manifests", "NodeDaemon", "Observability",
-        "ClusterModel", "HostNetwork", "Manager", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
+        "ClusterModel", "HostNetwork", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
+        "Ingress", "NodeMembership", "Dispatching",
         .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(

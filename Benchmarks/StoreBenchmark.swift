@@ -5,7 +5,6 @@ import Consensus
 import FoundationEssentials
 import Glibc
 import Logging
-import Manager
 import RaftStorage
 
 /// Durable transactions a second, beside bare appends of the same size, each synced.

@@ -4,7 +4,6 @@ import ClusterStore
 import Consensus
 import Glibc
 import Logging
-import Manager
 import RaftStorage
 
 /// For crash tests: writes without end and prints the name of each service once it is acknowledged. Opens the log that is there, or makes one.

@@ -1,5 +1,4 @@
 import Consensus
-import Manager
 import NIOConcurrencyHelpers
 import Raft
 

@@ -1,6 +1,5 @@
 import ClusterModel
 import Consensus
-import Manager
 import NIOCore
 import NIOHPACK
 import NIOHTTP2

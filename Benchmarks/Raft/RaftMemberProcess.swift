@@ -2,7 +2,6 @@ import ArgumentParser
 import ClusterModel
 import Consensus
 import Logging
-import Manager
 import Raft
 import RaftStorage
 import RaftTransport

@@ -3,8 +3,11 @@ import ClusterSecurity
 package import ClusterStore
 package import ClusterTLS
 package import Consensus
+import DataRules
+import Dispatching
 package import GRPCCore
-package import Manager
+package import Leader
+package import NodeMembership
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto

@@ -2,7 +2,9 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 package import GRPCCore
-import Manager
+import ManagerCore
+import NodeMembership
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,8 +1,9 @@
 import ClusterModel
 import ClusterSecurity
 import ClusterStore
+import Conditions
 package import GRPCCore
-import Manager
+import NodeMembership
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,7 @@
 import ClusterModel
+import Dispatching
 import FoundationEssentials
 package import GRPCCore
-import Manager
 import SwiftProtobuf
 package import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
+import DataRules
+import Dispatching
 package import GRPCCore
-import Manager
+import Protection
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

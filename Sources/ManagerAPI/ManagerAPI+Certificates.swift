@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import FoundationEssentials
 package import GRPCCore
-import Manager
+import Ingress
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
 package import GRPCCore
-import Manager
+import Stacks
 import WarrenAPI
 package import WarrenProto
 

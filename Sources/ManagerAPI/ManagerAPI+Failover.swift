@@ -1,7 +1,8 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
+import Protection
 import WarrenAPI
 package import WarrenProto
 

@@ -1,7 +1,8 @@
 import ClusterModel
 import ClusterStore
+import DataRules
+import Dispatching
 package import GRPCCore
-import Manager
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
-import Manager
+import Ingress
+import Stacks
 import WarrenProto
 
 extension ManagerAPI {

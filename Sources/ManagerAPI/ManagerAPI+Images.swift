@@ -2,11 +2,13 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Containerd
+import Dispatching
 import FoundationEssentials
 package import GRPCCore
-import Manager
+import ManagerCore
 import NIOConcurrencyHelpers
 import OCI
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

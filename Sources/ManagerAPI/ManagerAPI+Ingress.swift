@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
+import Conditions
 package import GRPCCore
-import Manager
+import Ingress
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

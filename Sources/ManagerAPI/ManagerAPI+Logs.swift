@@ -1,7 +1,8 @@
 import ClusterModel
 import ClusterStore
+import Dispatching
 package import GRPCCore
-import Manager
+import ManagerCore
 import WarrenAPI
 package import WarrenProto
 

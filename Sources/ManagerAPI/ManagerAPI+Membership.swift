@@ -1,8 +1,10 @@
 import ClusterModel
 import ClusterStore
 import Consensus
+import DataRules
 package import GRPCCore
-import Manager
+import ManagerCore
+import NodeMembership
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

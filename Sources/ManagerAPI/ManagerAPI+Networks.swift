@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
 package import GRPCCore
-import Manager
+import ManagerCore
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,6 +1,6 @@
 import ClusterModel
 package import GRPCCore
-import Manager
+import ManagerCore
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,8 @@
 import ClusterModel
 import Consensus
 package import GRPCCore
-import Manager
+import ManagerCore
+import NodeMembership
 import Raft
 import SwiftProtobuf
 import WarrenAPI

@@ -1,8 +1,11 @@
 import ClusterModel
 import ClusterStore
 import Consensus
+import DataRules
+import Dispatching
 package import GRPCCore
-import Manager
+import ManagerCore
+import Stacks
 import WarrenAPI
 package import WarrenProto
 

@@ -3,7 +3,8 @@ import ClusterStore
 package import ClusterTLS
 package import GRPCCore
 import GRPCNIOTransportHTTP2Posix
-import Manager
+import ManagerCore
+import Stacks
 import WarrenAPI
 package import WarrenProto
 

@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
 package import GRPCCore
-import Manager
+import Stacks
 package import WarrenProto
 
 extension ManagerAPI {

@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
+import Dispatching
 package import GRPCCore
-import Manager
+import ManagerCore
+import Protection
 import WarrenAPI
 package import WarrenProto
 

@@ -1,8 +1,10 @@
 import ClusterModel
 import ClusterStore
+import DataRules
+import Dispatching
 package import GRPCCore
-import Manager
 import NIOConcurrencyHelpers
+import Stacks
 import WarrenAPI
 package import WarrenProto
 

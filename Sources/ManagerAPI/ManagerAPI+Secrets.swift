@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterStore
 import FoundationEssentials
 package import GRPCCore
-import Manager
+import ManagerCore
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

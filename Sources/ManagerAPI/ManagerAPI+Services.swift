@@ -1,7 +1,10 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
+import Ingress
+import ManagerCore
+import Stacks
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
+import ManagerCore
+import Stacks
 import WarrenAPI
 package import WarrenProto
 

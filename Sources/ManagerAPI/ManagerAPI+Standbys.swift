@@ -1,8 +1,10 @@
 package import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
+import ManagerCore
 import OCI
+import Protection
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

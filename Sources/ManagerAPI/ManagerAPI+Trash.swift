@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
 import WarrenAPI
 package import WarrenProto
 

@@ -1,8 +1,10 @@
 import ClusterModel
 import ClusterStore
+import DataRules
+import Dispatching
 import FoundationEssentials
 package import GRPCCore
-import Manager
+import ManagerCore
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
+import DataRules
 package import GRPCCore
-import Manager
+import ManagerCore
+import Protection
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto

@@ -1,9 +1,13 @@
 package import ClusterModel
 package import ClusterStore
+package import Conditions
 package import Consensus
+import DataRules
 import GRPCCore
 import Logging
-package import Manager
+package import ManagerCore
+package import NodeMembership
+package import Protection
 import WarrenAPI
 import WarrenProto
 

@@ -3,7 +3,6 @@ import ClusterSecurity
 import Foundation
 import Glibc
 import Logging
-import Manager
 import RaftStorage
 import Testing
 

@@ -3,7 +3,7 @@ import ClusterSecurity
 import Crypto
 import Foundation
 import Logging
-import Manager
+import NodeMembership
 import Raft
 import RaftStorage
 import Testing

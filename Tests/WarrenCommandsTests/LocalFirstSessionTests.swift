@@ -1,8 +1,8 @@
 import ClusterModel
+import Dispatching
 import Foundation
 import GRPCNIOTransportHTTP2Posix
 import Logging
-import Manager
 import NIOConcurrencyHelpers
 import RaftStorage
 import Testing

@@ -48,7 +48,8 @@ private struct TargetGraph {
 
 @Suite struct TargetDependencyTests {
   private static let daemonTargets: Set = [
-    "CLinux", "ClusterStore", "Consensus", "Containerd", "Manager", "ManagerAPI", "NodeDaemon", "Raft", "RaftStorage",
+    "CLinux", "ClusterStore", "Consensus", "Containerd", "ManagerCore", "ManagerAPI", "NodeDaemon", "Raft",
+    "RaftStorage",
     "RaftTransport", "Worker",
   ]
   private static let graph = Result { try TargetGraph() }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Consensus
 import GRPCCore
-import Manager
+import NodeMembership
 
 /// Refuses calls that depend on the time while this manager's clock is wrong. It comes before the access check, which
 /// would blame the caller's certificate.

@@ -1,7 +1,6 @@
 import ClusterModel
 package import ClusterSecurity
 package import ClusterStore
-import Manager
 import NIOConcurrencyHelpers
 
 /// Whom the cluster's state says to believe now.

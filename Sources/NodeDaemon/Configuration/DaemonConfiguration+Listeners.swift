@@ -2,7 +2,6 @@ import ClusterModel
 import HostNetwork
 import Listeners
 import Logging
-import Manager
 import ManagerAPI
 import Worker
 

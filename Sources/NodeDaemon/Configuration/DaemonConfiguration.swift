@@ -1,7 +1,6 @@
 import ClusterModel
 import Consensus
 import Glibc
-import Manager
 import ProgramSupport
 
 /// Everything a daemon was told, checked once; passed down from here.

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import FoundationEssentials
 import Logging
-import Manager
+import NodeMembership
 import RaftStorage
 import WarrenAPI
 

@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import ClusterTLS
-import Manager
+import Conditions
+import NodeMembership
 import ProgramSupport
 import ServiceLifecycle
 import Worker

@@ -5,7 +5,6 @@ import ClusterTLS
 import GRPCCore
 import Listeners
 import Logging
-import Manager
 import ManagerAPI
 import RaftTransport
 import ServiceLifecycle

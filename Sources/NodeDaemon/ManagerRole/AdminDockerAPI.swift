@@ -1,9 +1,9 @@
 import ClusterModel
 import ClusterStore
+import Dispatching
 import DockerAPI
 import Listeners
 import Logging
-import Manager
 import ManagerAPI
 import NIOConcurrencyHelpers
 import Raft

@@ -4,8 +4,8 @@ import ClusterStore
 import ClusterTLS
 import Consensus
 import Logging
-import Manager
 import ManagerAPI
+import NodeMembership
 import WarrenAPI
 
 extension CertificateRenewal {

@@ -3,7 +3,6 @@ import ClusterSecurity
 import ClusterStore
 import Crypto
 import Logging
-import Manager
 import RaftStorage
 
 /// What there has to be for a cluster to be in a store: the cluster itself, its authority, and a certificate of that for this node.

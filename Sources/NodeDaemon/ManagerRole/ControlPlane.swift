@@ -3,9 +3,11 @@ import ClusterSecurity
 import ClusterStore
 import Consensus
 import Crypto
+import Leader
 import Listeners
 import Logging
-import Manager
+import ManagerCore
+import NodeMembership
 import Raft
 import RaftStorage
 import RaftTransport

@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 import ClusterModel
+import Conditions
 import Containerd
-import Manager
 import NIOCore
 import NIOHTTP1
 import NIOSSL

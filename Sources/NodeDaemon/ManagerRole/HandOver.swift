@@ -1,5 +1,4 @@
 import Consensus
-import Manager
 import ServiceLifecycle
 
 /// Lets another manager lead as soon as this one is asked to stop.

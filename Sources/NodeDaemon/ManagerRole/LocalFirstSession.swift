@@ -1,5 +1,5 @@
 import ClusterModel
-import Manager
+import Dispatching
 import NIOConcurrencyHelpers
 import Worker
 

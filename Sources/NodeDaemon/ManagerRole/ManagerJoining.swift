@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterSecurity
 import Logging
-import Manager
+import NodeMembership
 import ProgramSupport
 import Raft
 import RaftStorage

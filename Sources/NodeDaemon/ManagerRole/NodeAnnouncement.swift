@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Logging
-import Manager
+import ManagerCore
+import NodeMembership
 import ServiceLifecycle
 
 /// Keeps what the store says of this manager true: where it is reached, what machine it is on, which member of Raft it is.

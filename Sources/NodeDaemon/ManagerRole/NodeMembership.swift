@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Logging
-import Manager
+import NodeMembership
 import ProgramSupport
 import RaftStorage
 

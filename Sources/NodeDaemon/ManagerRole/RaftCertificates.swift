@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import ClusterTLS
 import Logging
-import Manager
+import NodeMembership
 import RaftTransport
 import ServiceLifecycle
 

@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterStore
 import Consensus
-import Manager
+import NodeMembership
 import Raft
 import ServiceLifecycle
 

@@ -1,7 +1,6 @@
 import ClusterModel
 import Consensus
 import Logging
-import Manager
 import NIOConcurrencyHelpers
 
 /// What a manager does that hears that its cluster was recovered or restored without it: it notes that for ever, and ends.

@@ -1,7 +1,7 @@
 import ClusterModel
 import ClusterSecurity
 import Glibc
-import Manager
+import NodeMembership
 import RaftStorage
 import SwiftProtobuf
 import WarrenAPI

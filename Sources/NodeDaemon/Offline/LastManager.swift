@@ -1,5 +1,5 @@
 import ClusterModel
-import Manager
+import NodeMembership
 import RaftStorage
 
 /// The one manager that is left of several, or the best of those: it goes on alone, with what its log holds.

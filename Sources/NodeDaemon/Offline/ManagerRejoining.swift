@@ -3,7 +3,7 @@ import ClusterSecurity
 import ClusterTLS
 import Crypto
 import Logging
-import Manager
+import NodeMembership
 import ProgramSupport
 import Raft
 import RaftStorage

@@ -3,7 +3,7 @@ import ClusterSecurity
 import ClusterTLS
 import Glibc
 import Logging
-import Manager
+import NodeMembership
 import RaftStorage
 import SwiftProtobuf
 import UnixSignals

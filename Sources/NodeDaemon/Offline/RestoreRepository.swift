@@ -1,8 +1,10 @@
 package import ClusterModel
 import ClusterSecurity
 import ClusterStore
-import Manager
+import ManagerCore
 import NIOConcurrencyHelpers
+import NodeMembership
+import Protection
 import Restic
 import WarrenAPI
 

@@ -8,8 +8,8 @@ import WarrenAPI
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 @testable import ManagerAPI
+@testable import ManagerCore
 
 /// The real server on a socket of its own, a store in memory behind it, and a client connected to it.
 struct APIFixture: Sendable {

@@ -10,7 +10,6 @@ import Testing
 import WarrenAPI
 
 @testable import ClusterStore
-@testable import Manager
 @testable import ManagerAPI
 
 /// Needs root: the socket is given to a group.

@@ -4,8 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
 @testable import ManagerAPI
+@testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct ApplyCallTests {
   private static func request(_ changes: [(ServiceSpec, UInt64)], id: String = "", dryRun: Bool = false) -> Warren_V1_ApplyServicesRequest {

@@ -1,6 +1,6 @@
 import ClusterModel
 import ClusterStore
-import Manager
+import ManagerCore
 import Testing
 
 @Suite struct ImageRecordTests {

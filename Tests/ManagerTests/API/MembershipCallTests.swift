@@ -6,7 +6,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import Consensus
-@testable import Manager
+@testable import Dispatching
+@testable import NodeMembership
 
 /// Removing nodes, and changing their roles.
 @Suite(.timeLimit(.minutes(10))) struct MembershipCallTests {

@@ -4,8 +4,6 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
-
 /// Draining, activating and labelling.
 @Suite(.timeLimit(.minutes(10))) struct NodeUpdateCallTests {
   private static func put(_ fixture: APIFixture) async throws {

@@ -5,8 +5,6 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
-
 @Suite(.timeLimit(.minutes(10))) struct ServiceCallTests {
   @Test func createGetListScaleUpdateDelete() async throws {
     try await APIFixture.run { fixture in

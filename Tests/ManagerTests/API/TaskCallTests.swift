@@ -6,8 +6,6 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
-
 @Suite(.timeLimit(.minutes(10))) struct TaskCallTests {
   @Test func tasksAreFoundByIDPrefixServiceAndNode() async throws {
     try await APIFixture.run { fixture in

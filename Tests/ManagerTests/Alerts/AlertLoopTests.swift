@@ -6,7 +6,8 @@ import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
-@testable import Manager
+@testable import Conditions
+@testable import ManagerCore
 
 /// The loop with a store, and a node that is down.
 @Suite struct AlertLoopTests {

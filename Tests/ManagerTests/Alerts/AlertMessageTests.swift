@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import Manager
+@testable import Conditions
 
 @Suite struct AlertMessageTests {
   private func message(_ summaries: [String], _ format: AlertReceiver.Format) throws -> AlertMessage {

@@ -1,7 +1,7 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
+@testable import Conditions
 
 @Suite struct AlertOutboxTests {
   private var site: AlertSite

@@ -3,7 +3,7 @@ import ClusterStore
 import Consensus
 import Testing
 
-@testable import Manager
+@testable import Conditions
 
 /// One node, the real planner, and one receiver with the default delay, in virtual time.
 struct AlertSite {

@@ -6,7 +6,7 @@ import Crypto
 import Raft
 import Testing
 
-@testable import Manager
+@testable import NodeMembership
 
 @Suite struct ConditionTests {
   private var site: AlertSite

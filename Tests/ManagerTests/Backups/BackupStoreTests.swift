@@ -3,7 +3,9 @@ import ClusterSecurity
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Conditions
+@testable import ManagerCore
+@testable import Protection
 
 @Suite struct BackupStoreTests {
   private var view = StoreView()

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
-@testable import Manager
+@testable import Ingress
 
 @Suite struct CertificateImportTests {
   private let site: CertificateSite

@@ -7,7 +7,9 @@ import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
-@testable import Manager
+@testable import Ingress
+@testable import ManagerCore
+@testable import Stacks
 
 @Suite struct CertificateLoopTests {
   private struct Client: ACMEClient {

@@ -4,7 +4,8 @@ import Lego
 import Testing
 import WarrenProto
 
-@testable import Manager
+@testable import Conditions
+@testable import Ingress
 
 /// An ingress whose orders are answered at once. Nothing but the store lasts from one pass to the next, as if each had
 /// a new leader.

@@ -1,8 +1,8 @@
 import ClusterModel
 import Testing
 
+@testable import Ingress
 @testable import Lego
-@testable import Manager
 
 @Suite struct LegoTests {
   private static func order(usesDNS: Bool) -> LegoOrder {

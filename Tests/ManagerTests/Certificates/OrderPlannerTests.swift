@@ -4,7 +4,9 @@ import Lego
 import Testing
 import WarrenProto
 
-@testable import Manager
+@testable import Ingress
+@testable import ManagerCore
+@testable import Stacks
 
 @Suite struct OrderPlannerTests {
   private let site: CertificateSite

@@ -8,7 +8,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Members that are gone, or back, and what the others make of it.
 struct AbsentMemberTests {

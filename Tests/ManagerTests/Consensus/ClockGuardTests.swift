@@ -1,6 +1,6 @@
 import ClusterModel
 import Consensus
-import Manager
+import NodeMembership
 import Raft
 import Testing
 

@@ -3,7 +3,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 struct CommitNoticesTests {
   private static let (one, other) = (MemberID(rawValue: 2), MemberID(rawValue: 3))

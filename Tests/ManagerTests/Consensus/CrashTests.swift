@@ -7,7 +7,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Processes that die in the middle of writing. What they acknowledged must be there.
 @Suite(.serialized) struct CrashTests {

@@ -7,7 +7,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// A member of three that has lost something it had acknowledged.
 struct DamagedMemberTests {

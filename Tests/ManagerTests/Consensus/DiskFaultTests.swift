@@ -8,7 +8,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Members whose disks fail.
 struct DiskFaultTests {

@@ -4,7 +4,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// A follower whose leader's process has ended is asked for its vote before its own turn to campaign.
 struct LostLeaderTests {

@@ -11,7 +11,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Several members, each with its own disk: what their driver does with what the core decides.
 struct RaftClusterTests {

@@ -9,7 +9,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 struct RaftMemberTests {
   @Test func oneBatchForAllThatQueuedMeanwhile() async throws {

@@ -9,7 +9,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 @testable import warren_bench
 
 /// Three processes with sockets and disks of their own. The same program is measured by `warren-bench raft-failover`.

@@ -9,7 +9,6 @@ import TestKit
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Members of one cluster on real disks, a network in memory, and a clock that only the test moves.
 final class RaftTestCluster {

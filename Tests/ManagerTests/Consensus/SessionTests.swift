@@ -5,7 +5,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// Counts how often it was told to do what.
 private final class Recorder: ReplicatedStateMachine {

@@ -2,7 +2,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 @Suite struct SnapshotScheduleTests {
   private func expect(_ schedule: inout SnapshotSchedule, _ isDue: Bool, _ comment: Comment? = nil, _ place: SourceLocation = #_sourceLocation) {

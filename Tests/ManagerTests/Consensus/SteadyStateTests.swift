@@ -3,7 +3,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// What a member keeps in memory follows from what is under way, not from how much was ever written.
 struct SteadyStateTests {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 
 /// The only node that has the directory of a new `o=bind` volume is down.
 @Suite struct BindVolumeTests {

@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
 
 /// Only a command that names data deletes it, and that can be undone.
 @Suite struct NothingGoneTests {

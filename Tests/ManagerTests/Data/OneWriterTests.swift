@@ -4,7 +4,6 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
 
 /// Two tasks write to one directory only if one file or one command asked for both.
 @Suite struct OneWriterTests {

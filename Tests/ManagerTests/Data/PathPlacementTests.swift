@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
 
 /// Which node a path is on, in the cases that the model has found.
 @Suite struct PathPlacementTests {

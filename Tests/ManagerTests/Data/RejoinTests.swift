@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 
 /// A machine joins again under another name.
 @Suite struct RejoinTests {

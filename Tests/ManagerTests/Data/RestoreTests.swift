@@ -2,7 +2,8 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
+@testable import ManagerCore
 
 /// The store is older than the disks.
 @Suite struct RestoreTests {

@@ -4,7 +4,6 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
 
 /// A mount that names the same volume or path as before gets the data that it had.
 @Suite struct SameDataTests {

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
+@testable import Dispatching
 
 @Suite struct DispatcherTests {
   @Test func tellsTheCompleteSetThenChanges() async throws {

@@ -4,7 +4,6 @@ import Raft
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// A log that keeps nothing: what is proposed is applied at once. A gate can hold commits back, to see what collects meanwhile.
 final class InstantLog: ReplicatedLog {

@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 
 struct LeftNetworkTests {
   @Test func anEndpointIsRemovedWhenTheViewIsAheadOfItsEvent() async throws {

@@ -3,7 +3,8 @@ import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
-@testable import Manager
+@testable import Dispatching
+@testable import NodeMembership
 @testable import Orchestration
 
 @Suite struct LivenessTests {

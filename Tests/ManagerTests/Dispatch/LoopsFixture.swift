@@ -5,8 +5,9 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 @testable import Orchestration
+@testable import Stacks
 
 /// A store with dispatcher and control loops running on a clock that stands still.
 struct LoopsFixture: Sendable {

@@ -1,7 +1,7 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
+@testable import NodeMembership
 
 @Suite struct NodeRegistrationTests {
   private static func node(_ roles: Set<ClusterNode.Role>) -> ClusterNode {

@@ -5,7 +5,6 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 
 /// A part of a stored service, as long as anybody keeps it.
 private final class Trace: Sendable {

@@ -2,7 +2,8 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Protection
 
 /// The real planner and deploys, after all data of a node has failed over.
 @Suite struct AfterFailoverTests {

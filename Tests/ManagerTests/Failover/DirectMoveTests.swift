@@ -6,7 +6,6 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
 
 @Suite(.timeLimit(.minutes(10))) struct DirectMoveTests {
   @Test func theUsersStopOnlyForTheLastChanges() async throws {

@@ -8,7 +8,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Conditions
+@testable import Protection
 
 @Suite(.timeLimit(.minutes(10))) struct FailoverOperationTests {
   @Test(arguments: ["sync", "final sync", "promote"]) func aSwitchoverLosesNothing(newLeaderAt call: String)

@@ -2,7 +2,6 @@ import ClusterModel
 import NIOConcurrencyHelpers
 
 @testable import ClusterStore
-@testable import Manager
 
 /// One node's side of the replicas on `FakeDisks`. It reads its plans from the store.
 struct FakeReplicas: ReplicaOperations {

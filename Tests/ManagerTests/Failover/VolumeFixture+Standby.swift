@@ -5,7 +5,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
 
 extension VolumeFixture {
   var group: StandbyGroup? { view.standbyGroups["g"] }

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
-@testable import Manager
+@testable import Ingress
 
 @Suite struct FloatingAddressTests {
   private let ip = IPv4Address(bytes: [192, 168, 1, 50])

@@ -3,7 +3,8 @@ import ClusterStore
 import Testing
 import WarrenProto
 
-@testable import Manager
+@testable import Ingress
+@testable import Stacks
 
 @Suite struct IngressChangeTests {
   @Test func enablingAgainKeepsWhatIsNotNamed() throws {

@@ -2,7 +2,8 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Conditions
+@testable import Ingress
 
 @Suite struct PublishingTests {
   private func enabled() throws -> StackFixture {

@@ -3,7 +3,7 @@ import ClusterStore
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
+@testable import Stacks
 
 extension StackFixture {
   static func published(_ name: String, _ https: String..., change: (inout ServiceSpec) -> Void = { _ in }) throws

@@ -1,7 +1,7 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
+@testable import Ingress
 
 @Suite struct TraefikLabelsTests {
   /// Both sides are without `traefik.http.routers.`.

@@ -4,7 +4,8 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
+@testable import Dispatching
+@testable import Stacks
 
 @Suite struct OneOffTests {
   private var stack: StackFixture

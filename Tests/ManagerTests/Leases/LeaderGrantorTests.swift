@@ -3,7 +3,7 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Protection
 
 struct LeaderGrantorTests {
   private let store: ClusterStore

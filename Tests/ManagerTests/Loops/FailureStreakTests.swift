@@ -2,7 +2,7 @@ import ClusterModel
 import TestKit
 import Testing
 
-@testable import Manager
+@testable import ManagerCore
 
 @Suite struct FailureStreakTests {
   private let clock = ManualClock()

@@ -5,7 +5,9 @@ import NIOConcurrencyHelpers
 import TestKit
 import Testing
 
-@testable import Manager
+@testable import Conditions
+@testable import ManagerCore
+@testable import Stacks
 
 @Suite struct LeaderLoopTests {
   private let clock = ManualClock()

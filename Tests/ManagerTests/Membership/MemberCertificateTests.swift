@@ -7,7 +7,7 @@ import RaftTransport
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import NodeMembership
 
 /// For which member a certificate speaks.
 @Suite struct MemberCertificateTests {

@@ -3,7 +3,7 @@ import Raft
 import Testing
 
 @testable import Consensus
-@testable import Manager
+@testable import NodeMembership
 
 @Suite struct MemberPlanTests {
   /// Member 1 leads; all of `voters` and `learners` were heard of a moment ago and have everything, unless said otherwise.

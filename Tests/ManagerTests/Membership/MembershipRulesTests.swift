@@ -4,7 +4,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
+@testable import NodeMembership
 
 /// Who may go, or change its role, and what people are told.
 @Suite struct MembershipRulesTests {

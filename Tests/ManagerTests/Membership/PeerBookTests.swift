@@ -6,7 +6,7 @@ import Raft
 import RaftTransport
 import Testing
 
-@testable import Manager
+@testable import NodeMembership
 
 @Suite struct PeerBookTests {
   private let directory = NSTemporaryDirectory() + "warren-book-" + UUID().uuidString

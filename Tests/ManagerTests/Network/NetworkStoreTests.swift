@@ -3,7 +3,8 @@ import Orchestration
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
+@testable import ManagerCore
 
 /// Addresses, networks and the view that nodes get, decided in one transaction without a log.
 @Suite struct NetworkStoreTests {

@@ -1,8 +1,6 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
-
 /// Two sets of tasks side by side: whoever is killed, scaled or rolled back meanwhile, the slots that serve are never fewer.
 @Suite struct BlueGreenTests {
   private func web(replicas: Int = 3, keep: Duration = .seconds(60), _ change: (inout ServiceSpec) -> Void = { _ in }) throws -> RolloutFixture {

@@ -1,7 +1,6 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
 @testable import Orchestration
 
 /// Rollouts that are overtaken by another change, or by the loss of a node. The simulator of rollouts has found each of these.

@@ -3,8 +3,8 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 @testable import Orchestration
+@testable import Stacks
 
 @Suite struct ControlLoopsTests {
   /// Tasks that run, once the worker has worked off what it was told.

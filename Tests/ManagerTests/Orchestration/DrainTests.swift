@@ -1,8 +1,8 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
 @testable import Orchestration
+@testable import Stacks
 
 /// Moving tasks off a node that drains.
 @Suite struct DrainTests {

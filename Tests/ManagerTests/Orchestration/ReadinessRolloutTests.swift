@@ -1,7 +1,6 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
 @testable import ManagerAPI
 
 /// Rollouts of services whose tasks have to become ready.

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
-@testable import Manager
+@testable import Stacks
 
 @Suite struct RebalanceTests {
   private func rebalance(_ fixture: inout RolloutFixture) throws -> Int {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 @testable import Orchestration
 
 @Suite struct ReconcilerTests {

@@ -1,7 +1,6 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
 @testable import Orchestration
 
 @Suite struct ReplicatedPlanTests {

@@ -1,7 +1,7 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
+@testable import ManagerCore
 @testable import Orchestration
 
 /// A cluster with one service `web`, whose tasks do what a test says; time is the test's.

@@ -1,8 +1,6 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
-
 @Suite struct RolloutTests {
   @Test func startFirstNeverServesWithFewer() throws {
     var web = try RolloutFixture()

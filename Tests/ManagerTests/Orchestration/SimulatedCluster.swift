@@ -2,8 +2,10 @@ import ClusterModel
 import TestKit
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
+@testable import NodeMembership
 @testable import Orchestration
+@testable import Stacks
 
 /// The control loops and fake workers over a store without a log, in virtual time: every step is a function call, so a seed replays a run.
 struct SimulatedCluster {

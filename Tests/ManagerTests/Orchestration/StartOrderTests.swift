@@ -1,8 +1,8 @@
 import ClusterModel
 import Testing
 
-@testable import Manager
 @testable import Orchestration
+@testable import Stacks
 
 @Suite struct StartOrderTests {
   private static let nodes = ["n1", "n2"] as [NodeID]

@@ -2,7 +2,8 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Dispatching
 @testable import Orchestration
 
 /// The control loops, step by step, on a store of three workers.

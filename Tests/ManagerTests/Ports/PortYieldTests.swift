@@ -3,7 +3,7 @@ import Orchestration
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Stacks
 
 /// Which nodes yield a port, and when they must not.
 struct PortYieldTests {

@@ -3,7 +3,6 @@ import ClusterSecurity
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 @testable import WarrenAPI
 
 @Suite struct BackupTests {

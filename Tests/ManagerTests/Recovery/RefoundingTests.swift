@@ -3,7 +3,8 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
+@testable import Dispatching
+@testable import NodeMembership
 
 @Suite struct RefoundingTests {
   private static let now = Timestamp(seconds: 1_800_000_000)

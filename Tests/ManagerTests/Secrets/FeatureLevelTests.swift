@@ -4,7 +4,6 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
 @testable import Orchestration
 
 @Suite(.timeLimit(.minutes(10))) struct FeatureLevelTests {

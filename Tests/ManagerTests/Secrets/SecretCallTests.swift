@@ -6,8 +6,10 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
 @testable import ManagerAPI
+@testable import ManagerCore
+@testable import NodeMembership
+@testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct SecretCallTests {
   @Test func aValueIsInNoAnswerEventOrSnapshot() async throws {

@@ -3,7 +3,7 @@ import Testing
 import WarrenAPI
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 
 @Suite(.timeLimit(.minutes(10))) struct SecretDeliveryTests {
   private static func withDispatcher(_ body: @Sendable (SecretFixture, Dispatcher) async throws -> Void) async throws {

@@ -5,7 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
 
 /// A manager with sealing keys, and an administrator's client.
 struct SecretFixture: Sendable {

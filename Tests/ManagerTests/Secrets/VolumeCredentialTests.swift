@@ -5,7 +5,10 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Dispatching
+@testable import ManagerCore
+@testable import NodeMembership
 
 @Suite(.timeLimit(.minutes(10))) struct VolumeCredentialTests {
   private static func options(_ password: String = "hunter2", device: String = "//nas/docs") -> VolumeOptions {

@@ -2,7 +2,7 @@ import ClusterModel
 import ClusterStore
 import Testing
 
-@testable import Manager
+@testable import Dispatching
 
 @Suite struct ManagerListFeedTests {
   /// A demotion ends the node's session and changes the list at the same moment.

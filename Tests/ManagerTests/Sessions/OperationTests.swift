@@ -7,7 +7,7 @@ import Testing
 import WarrenAPI
 import Worker
 
-@testable import Manager
+@testable import ManagerCore
 
 /// What a manager asks of a worker on another machine, over its session.
 @Suite struct OperationTests {

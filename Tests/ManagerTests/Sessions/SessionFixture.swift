@@ -7,7 +7,6 @@ import TestKit
 import Worker
 
 @testable import ClusterStore
-@testable import Manager
 
 /// Managers that share a store, as if Raft kept theirs the same, and a worker's way to them over loopback.
 struct SessionFixture: Sendable {

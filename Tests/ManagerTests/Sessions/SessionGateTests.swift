@@ -4,7 +4,7 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
+@testable import Dispatching
 
 @Suite struct SessionGateTests {
   private static let heartbeat = Warren_V1_WorkerMessage.with { $0.heartbeat = .init() }

@@ -9,7 +9,7 @@ import WarrenAPI
 import WarrenProto
 import Worker
 
-@testable import Manager
+@testable import Dispatching
 
 /// Workers that break the rules, and what becomes of the others meanwhile.
 @Suite struct SessionRulesTests {

@@ -9,8 +9,9 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 @testable import ManagerAPI
+@testable import ManagerCore
 
 /// A manager as far as workers see it, on a loopback port, with a clock of its own: while that stands still, it is silent.
 final class TestManager: Sendable {

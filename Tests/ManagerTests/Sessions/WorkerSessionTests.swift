@@ -5,7 +5,7 @@ import TestKit
 import Testing
 import Worker
 
-@testable import Manager
+@testable import Dispatching
 
 /// Sessions of a worker over real connections.
 @Suite struct WorkerSessionTests {

@@ -4,7 +4,7 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
+@testable import Stacks
 
 @Suite struct DeployIntentTests {
   private var fixture: StackFixture

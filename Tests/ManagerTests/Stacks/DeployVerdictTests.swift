@@ -3,7 +3,7 @@ import ClusterStore
 import Testing
 import WarrenProto
 
-@testable import Manager
+@testable import Stacks
 
 /// A stack that follows Compose, on one node, in virtual time.
 @Suite struct DeployVerdictTests {

@@ -2,7 +2,6 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
 
 /// The new version of an application never starts before the migration that it was deployed with has completed.
 @Suite struct MigrationTests {

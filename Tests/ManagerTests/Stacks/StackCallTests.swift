@@ -6,7 +6,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Stacks
 
 @Suite(.timeLimit(.minutes(10))) struct StackCallTests {
   @discardableResult

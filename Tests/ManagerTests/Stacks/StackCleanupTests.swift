@@ -2,7 +2,9 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
+@testable import NodeMembership
+@testable import Stacks
 
 /// Deleting and pruning stacks.
 @Suite struct StackCleanupTests {

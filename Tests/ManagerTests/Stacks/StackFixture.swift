@@ -6,8 +6,9 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
 @testable import Orchestration
+@testable import Stacks
 
 /// Deploys stacks on a simulated cluster, in virtual time. A task whose image ends in `-broken` fails.
 struct StackFixture {

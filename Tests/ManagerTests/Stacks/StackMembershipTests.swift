@@ -2,7 +2,8 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
+@testable import Stacks
 
 @Suite struct StackMembershipTests {
   private var fixture: StackFixture

@@ -2,7 +2,9 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
+@testable import Stacks
 
 @Suite struct StackRollbackTests {
   private var fixture: StackFixture

@@ -1,7 +1,9 @@
 import ClusterModel
 import ClusterStore
 
-@testable import Manager
+@testable import ManagerCore
+@testable import Protection
+@testable import Stacks
 
 /// For fixtures that have neither the API nor an `OperationRunner`.
 extension StoreTransaction {

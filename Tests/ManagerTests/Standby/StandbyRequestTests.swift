@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
 
 @Suite struct StandbyRequestTests {
   private let site: StandbySite

@@ -6,7 +6,10 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Conditions
+@testable import DataRules
+@testable import ManagerCore
+@testable import Protection
 
 /// The store of three managers that are also workers. The service `db` writes to `rows` and `wal` on n1.
 final class StandbySite {

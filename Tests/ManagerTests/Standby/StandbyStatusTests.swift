@@ -3,7 +3,7 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Protection
 
 @Suite struct StandbyStatusTests {
   private let site: StandbySite

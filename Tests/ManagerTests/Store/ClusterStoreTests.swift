@@ -5,7 +5,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 @testable import ManagerAPI
 
 struct ClusterStoreTests {

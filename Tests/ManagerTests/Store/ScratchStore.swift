@@ -7,7 +7,6 @@ import RaftStorage
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 /// A store on a real log in a directory that is gone after the test; it can be closed and opened again.
 final class ScratchStore {

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
+@testable import ManagerCore
 
 @Suite struct StoreMetricsTests {
   private let metrics = TestMetrics()

@@ -9,7 +9,6 @@ import WarrenProto
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 struct StoreReplayTests {
   /// Random transactions on a real log, with restarts and snapshots in between. The model is a dictionary; and the state after a restart

@@ -5,7 +5,6 @@ import Testing
 
 @testable import ClusterStore
 @testable import Consensus
-@testable import Manager
 
 struct StoreWatchTests {
   /// Watches that start at any moment while others write: the view they begin with and the changes they are told add up to the state at each index.

@@ -6,7 +6,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
 
 extension VolumeFixture {
   fileprivate var trash: [String] {

@@ -4,7 +4,10 @@ import TestKit
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
+@testable import NodeMembership
+@testable import Protection
 
 extension VolumeFixture {
   /// Backs up these at one moment. The content of each snapshot is `NAME@SECOND`.

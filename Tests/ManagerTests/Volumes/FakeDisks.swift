@@ -3,7 +3,8 @@ import ClusterStore
 import NIOConcurrencyHelpers
 import TestKit
 
-@testable import Manager
+@testable import ManagerCore
+@testable import Protection
 
 /// The volume directories of several nodes. A directory's content is its archive.
 final class FakeDisks: Sendable {

@@ -7,7 +7,7 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import ManagerCore
 
 extension VolumeFixture {
   fileprivate func create(_ name: String, on node: String = "", request id: String = "") async throws -> String {

@@ -7,8 +7,10 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Leader
 @testable import ManagerAPI
+@testable import ManagerCore
 
 /// The real API over a store in memory, and the workers n1 to n3 with fake disks. Volume `data` holds `rows` on n1.
 struct VolumeFixture: Sendable {

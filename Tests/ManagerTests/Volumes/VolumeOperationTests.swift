@@ -6,7 +6,8 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
 
 extension VolumeFixture {
   fileprivate func startMove(to node: String = "n2") async throws -> String {

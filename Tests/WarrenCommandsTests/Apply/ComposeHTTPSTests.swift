@@ -1,5 +1,5 @@
 import ClusterModel
-import Manager
+import Ingress
 import Manifests
 import Testing
 

@@ -2,8 +2,6 @@ import ClusterTLS
 import Testing
 import WarrenAPI
 
-@testable import Manager
-
 /// Calls that nobody waits for any more.
 @Suite(.timeLimit(.minutes(10))) struct CancelledCallsTests {
   @Test func aCallThatIsCancelledAtAnyMomentOfItsConnectionEnds() async throws {

@@ -12,8 +12,6 @@ import TestKit
 import Testing
 import WarrenAPI
 
-@testable import Manager
-
 /// Connections that are not what they should be: the port gets rid of them, and serves on.
 @Suite(.timeLimit(.minutes(10))) struct HostileConnectionTests {
   private static func connect(

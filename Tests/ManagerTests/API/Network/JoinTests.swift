@@ -9,7 +9,6 @@ import SwiftProtobuf
 import Testing
 import WarrenAPI
 
-@testable import Manager
 @testable import ManagerAPI
 
 /// Joining over a real connection.

@@ -6,8 +6,9 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 @testable import ManagerAPI
+@testable import ManagerCore
 
 /// Every method of the API, called over TLS in every role.
 @Suite(.timeLimit(.minutes(10))) struct MethodByRoleTests {

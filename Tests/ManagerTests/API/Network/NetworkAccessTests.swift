@@ -9,7 +9,7 @@ import TestKit
 import Testing
 import WarrenAPI
 
-@testable import Manager
+@testable import NodeMembership
 
 /// Who gets through to what, over TLS.
 @Suite(.timeLimit(.minutes(10))) struct NetworkAccessTests {

@@ -8,7 +8,6 @@ import SwiftProtobuf
 import Testing
 import WarrenAPI
 
-@testable import Manager
 @testable import ManagerAPI
 
 /// `WarrenClient` over TLS, to several managers.

@@ -15,8 +15,9 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 @testable import ManagerAPI
+@testable import NodeMembership
 
 /// A manager's API on a TCP port of the loopback, with a cluster's authority in a store in memory behind it.
 struct NetworkFixture: Sendable {

@@ -3,7 +3,6 @@ import Foundation
 import Glibc
 import Listeners
 
-@testable import Manager
 @testable import ManagerAPI
 
 /// Takes connections on a port of the loopback, and answers each with the same bytes.

@@ -8,8 +8,6 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
-
 /// What a node may do to itself, and what it hears afterwards.
 @Suite(.timeLimit(.minutes(10))) struct RemovedNodeTests {
   @Test func aNodeDrainsAndRemovesItselfAndNoOther() async throws {

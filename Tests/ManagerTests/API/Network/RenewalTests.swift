@@ -12,7 +12,8 @@ import TestKit
 import Testing
 import WarrenAPI
 
-@testable import Manager
+@testable import ManagerCore
+@testable import NodeMembership
 
 /// Certificates that are replaced while everything runs.
 @Suite(.timeLimit(.minutes(10))) struct RenewalTests {

@@ -9,7 +9,7 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
-@testable import Manager
+@testable import NodeMembership
 
 /// What was sent once and is sent again by somebody who recorded it.
 @Suite(.timeLimit(.minutes(10))) struct ReplayTests {

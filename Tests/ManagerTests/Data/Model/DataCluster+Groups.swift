@@ -2,7 +2,8 @@ import ClusterModel
 import ClusterStore
 import Orchestration
 
-@testable import Manager
+@testable import DataRules
+@testable import Protection
 
 extension DataCluster {
   /// What a backup saves as one moment is what a restore brings back together, and a failover does not divide it.

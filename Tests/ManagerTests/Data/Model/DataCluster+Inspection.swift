@@ -2,7 +2,7 @@ import ClusterModel
 import Testing
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
 
 /// For tests of single cases. The judge watches those too, and throws at a broken rule.
 extension DataCluster {

@@ -3,7 +3,9 @@ import WarrenAPI
 import WarrenProto
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
+@testable import Stacks
 
 /// The commands on services and stacks. Each does what its handler in `ManagerAPI` does, and lets no time pass.
 extension DataCluster {

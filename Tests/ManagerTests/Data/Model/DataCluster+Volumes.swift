@@ -1,7 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
 
 /// The commands on volumes. Each does what its handler in `ManagerAPI` does.
 extension DataCluster {

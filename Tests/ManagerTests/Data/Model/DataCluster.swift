@@ -3,8 +3,12 @@ import ClusterSecurity
 import TestKit
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import Dispatching
+@testable import ManagerCore
+@testable import NodeMembership
 @testable import Orchestration
+@testable import Stacks
 
 /// The managers' real decisions and a model of the workers, in virtual time. The judge watches all that happens.
 final class DataCluster {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
 
 /// What the operator's commands mean for the account, and what they have to say.
 extension DataJudge {

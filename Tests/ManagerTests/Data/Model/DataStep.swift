@@ -1,7 +1,8 @@
 import ClusterModel
 
 @testable import ClusterStore
-@testable import Manager
+@testable import DataRules
+@testable import ManagerCore
 
 /// One thing that the operator does, or that happens to a machine. A `pick` chooses among what exists by then.
 enum DataStep: Hashable {

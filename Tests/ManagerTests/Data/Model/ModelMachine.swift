@@ -1,7 +1,7 @@
 import ClusterModel
 
 @testable import ClusterStore
-@testable import Manager
+@testable import Dispatching
 @testable import Orchestration
 
 /// A worker, as far as data is concerned. It follows `Agent`, `PathGuard` and `VolumeDirectories`.

@@ -1,0 +1,108 @@
+package import ClusterModel
+import ClusterStore
+import Logging
+package import ManagerCore
+import NIOConcurrencyHelpers
+
+/// The leader's loop that follows the conditions and sends what each `AlertOutbox` has due. Every request has its own
+/// task, so a slow receiver delays nothing else.
+package actor AlertLoop {
+  private let loops: LoopContext
+  private let reader: ConditionReader
+  private let sender: AlertSender
+  private let confirmQuorum: @Sendable () async throws -> Void
+  private let connected: @Sendable () async -> Set<NodeID>
+  private nonisolated var store: ClusterStore { loops.store }
+
+  private var hasCaughtUp = false
+  private var history = ConditionHistory()
+  private var outboxes: [AlertReceiver.ID: AlertOutbox] = [:]
+  private var busy: Set<AlertReceiver.ID> = []
+
+  /// - Parameters:
+  ///   - confirmQuorum: a read barrier.
+  ///   - connected: the workers that have a session.
+  package init(
+    loops: LoopContext, reader: ConditionReader, sender: AlertSender,
+    confirmQuorum: @escaping @Sendable () async throws -> Void, connected: @escaping @Sendable () async -> Set<NodeID>
+  ) {
+    self.loops = loops
+    self.reader = reader
+    self.sender = sender
+    self.confirmQuorum = confirmQuorum
+    self.connected = connected
+  }
+
+  /// Until cancelled.
+  package func run() async {
+    await withDiscardingTaskGroup { group in
+      await LeaderLoop("send-alerts", in: loops, retryDelay: .seconds(2)).run {
+        // A pass reads every task, so a large cluster gets fewer passes.
+        let step = Duration.seconds(2 + 2 * min(store.view.tasks.count / 1000, 2))
+        guard hasCaughtUp else {
+          // The view must have all that earlier leaders recorded as sent.
+          try await confirmQuorum()
+          hasCaughtUp = true
+          return .again(after: step)
+        }
+        observe(after: step, connected: await connected())
+        for id in outboxes.keys where busy.insert(id).inserted { group.addTask { await self.serve(id) } }
+        return .again(after: step)
+      }
+    }
+    reader.onsets.withLockedValue { $0 = [:] }
+  }
+
+  private func observe(after step: Duration, connected: Set<NodeID>) {
+    let view = store.view
+    let now = store.now()
+    history.observe(reader.conditions(in: view), after: step, now: now)
+    let onsets = history.entries.mapValues(\.since)
+    reader.onsets.withLockedValue { $0 = onsets }
+    let workers = view.nodes.filter { $0.state == .ready && $0.roles.contains(.worker) }
+    let unheard = Set(workers.map(\.id)).subtracting(connected)
+    outboxes = outboxes.filter { view.alertReceiver($0.key) != nil }
+    for receiver in view.alertReceivers {
+      outboxes[receiver.id, default: AlertOutbox(receiver)].advance(history, unheard: unheard, in: view, now: now)
+    }
+    for id in sender.tested.withLockedValue({ exchange(&$0, with: []) }) { outboxes[id]?.delivered([]) }
+  }
+
+  private func serve(_ id: AlertReceiver.ID) async {
+    defer { busy.remove(id) }
+    await save(id)
+    guard let outbox = outboxes[id], let due = outbox.due(at: store.now()) else { return }
+    // A leader that was cut off must send nothing, least of all a heartbeat.
+    guard (try? await confirmQuorum()) != nil, !Task.isCancelled else { return }
+    let name = outbox.receiver.name
+    do {
+      let sent = try await sender.send(due, to: outbox.receiver, cluster: store.view.cluster?.id)
+      outboxes[id]?.delivered(sent)
+      if !sent.isEmpty {
+        loops.logger.info("alert.sent", metadata: ["alert": "\(name)", "conditions": "\(sent.count)"])
+      }
+    } catch {
+      if Task.isCancelled { return }
+      outboxes[id]?.failed(error, at: store.now())
+      loops.logger.warning("alert.not-sent", metadata: ["alert": "\(name)", "reason": "\(error.reason)"])
+    }
+    await save(id)
+  }
+
+  /// The next pass tries again after a failure. Sending goes on meanwhile: a full disk is worth an alert.
+  private func save(_ id: AlertReceiver.ID) async {
+    guard let wanted = outboxes[id]?.receiver, let stored = store.view.alertReceiver(id),
+      wanted.notices != stored.notices || wanted.failure != stored.failure
+    else { return }
+    do {
+      try await store.update(in: loops.term) { transaction in
+        guard var receiver = transaction.view.alertReceiver(id) else { return }
+        receiver.notices = wanted.notices
+        receiver.failure = wanted.failure
+        try transaction.put(receiver)
+      }
+    } catch {
+      loops.logger.debug("alert.not-stored", metadata: ["alert": "\(wanted.name)", "reason": "\(error)"])
+    }
+  }
+}

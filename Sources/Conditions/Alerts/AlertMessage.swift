@@ -1,0 +1,134 @@
+import ClusterModel
+import FoundationEssentials
+import ManagerCore
+import WarrenAPI
+
+/// One request in a receiver's format. Pure.
+package struct AlertMessage: Sendable {
+  package private(set) var headers: [String: String] = [:]
+  /// Nil for a GET request.
+  package private(set) var body: [UInt8]?
+  /// The first of the given notices, as many as fit.
+  private(set) var notices: [AlertNotice] = []
+
+  init(_ due: [AlertNotice], for receiver: AlertReceiver, cluster: String) throws {
+    let format = receiver.format
+    var text = ""
+    for notice in due {
+      let part = format.escaping("[\(receiver.name)] \(notice.text)").clipped(toBytes: format.mostBytes)
+      let longer = text.isEmpty ? part : "\(text)\n\n\(part)"
+      if longer.utf8.count > format.mostBytes { break }
+      text = longer
+      notices.append(notice)
+    }
+    switch format {
+    case .heartbeat: break
+    case .json:
+      try setJSON(Webhook(cluster: cluster, alert: receiver.name, text: text, conditions: notices.map(Entry.init)))
+    case .slack: try setJSON(Slack(text: text))
+    // In a code block neither Markdown nor links are interpreted.
+    case .discord: try setJSON(Discord(content: "```\n\(text)\n```"), keys: .convertToSnakeCase)
+    case .ntfy:
+      let isUrgent = notices.contains { $0.endedAt == nil && $0.condition.severity == .critical }
+      headers["Content-Type"] = "text/plain; charset=utf-8"
+      headers["Title"] = "Warren"
+      headers["Priority"] = isUrgent ? "high" : "default"
+      body = Array(text.utf8)
+    }
+  }
+
+  private mutating func setJSON(
+    _ value: some Encodable, keys: JSONEncoder.KeyEncodingStrategy = .useDefaultKeys
+  ) throws {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+    encoder.keyEncodingStrategy = keys
+    headers["Content-Type"] = "application/json"
+    body = Array(try encoder.encode(value))
+  }
+
+  private struct Slack: Encodable {
+    let text: String
+    let mrkdwn = false
+  }
+
+  private struct Discord: Encodable {
+    let content: String
+    let allowedMentions: [String: [String]] = ["parse": []]
+  }
+
+  private struct Webhook: Encodable {
+    let cluster: String
+    let alert: String
+    let text: String
+    let conditions: [Entry]
+  }
+
+  private struct Entry: Encodable {
+    let id: String
+    let state: String
+    let kind: String
+    let severity: String
+    let subject: [String: String]
+    let since: String
+    let endedAt: String?
+    let summary: String
+    let nextStep: String
+    let nodes: [String]
+    let services: [String]
+    let stacks: [String]
+
+    init(_ notice: AlertNotice) {
+      let condition = notice.condition
+      id = condition.id
+      state = notice.endedAt == nil ? "firing" : "resolved"
+      kind = condition.kind
+      severity = "\(condition.severity)"
+      subject = ["kind": condition.subject.kind, "name": condition.subject.name]
+      since = condition.since.inWholeSeconds
+      endedAt = notice.endedAt?.inWholeSeconds
+      summary = condition.summary
+      nextStep = condition.nextStep
+      nodes = condition.nodes.map(\.rawValue)
+      services = condition.services
+      stacks = condition.stacks
+    }
+  }
+}
+
+extension AlertReceiver.Format {
+  /// Of the text. Discord takes 2,000 characters with the code fence, Slack 4,000, and ntfy 4,096 bytes.
+  fileprivate var mostBytes: Int {
+    switch self {
+    case .discord: 1990
+    case .slack, .ntfy: 4000
+    case .json, .heartbeat: 16_000
+    }
+  }
+
+  fileprivate func escaping(_ text: String) -> String {
+    let replacements: [Unicode.Scalar: String] =
+      switch self {
+      case .slack: ["&": "&amp;", "<": "&lt;", ">": "&gt;"]
+      case .discord: ["`": "'"]
+      case .json, .ntfy, .heartbeat: [:]
+      }
+    return text.unicodeScalars.map { replacements[$0] ?? String($0) }.joined()
+  }
+}
+
+extension AlertNotice {
+  fileprivate var text: String {
+    let summary = SafeText.singleLine(condition.summary)
+    if let endedAt { return "RESOLVED after \(DurationText.format(endedAt - condition.since)): \(summary)" }
+    var lines = [
+      "\(condition.severity == .critical ? "CRITICAL" : "WARNING"): \(summary)",
+      "Since: \(condition.since.inWholeSeconds)",
+      "Next: \(SafeText.singleLine(condition.nextStep))",
+    ]
+    if flapHold > .zero {
+      lines.append("It came back. Its recovery is sent once it has stayed away for \(DurationText.format(flapHold)).")
+    }
+    return lines.joined(separator: "\n")
+  }
+}

@@ -1,0 +1,55 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+package import ManagerCore
+import NIOConcurrencyHelpers
+
+/// Opens a receiver's URL and makes one request, within a deadline.
+package struct AlertSender: Sendable {
+  private static let deadline = Duration.seconds(15)
+
+  let sealer: SecretSealer
+  let transport: any AlertTransport
+  var clock: any Clock<Duration> = .continuous
+  /// The receivers that passed a test since `AlertLoop` last looked. That ends their back-off.
+  let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
+
+  package init(sealer: SecretSealer, transport: any AlertTransport, clock: any Clock<Duration> = .continuous) {
+    self.sealer = sealer
+    self.transport = transport
+    self.clock = clock
+  }
+
+  /// - Returns: the notices that fitted in the request.
+  func send(
+    _ notices: [AlertNotice], to receiver: AlertReceiver, cluster: ClusterID?
+  ) async throws(DeliveryError) -> [AlertNotice] {
+    guard let opened = try? sealer.keys().open(receiver.sealedURL, for: .alertURL(receiver.id)) else {
+      throw DeliveryError("the leader's sealing keys do not open its URL")
+    }
+    do {
+      let url = try AlertURL(String(decoding: opened, as: UTF8.self))
+      let message = try AlertMessage(notices, for: receiver, cluster: cluster?.rawValue ?? "")
+      try await withDeadline(Self.deadline, clock: clock) { try await transport.send(message, to: url) }
+      return message.notices
+    } catch is DeadlineExceeded {
+      throw DeliveryError("the server did not answer within \(DurationText.format(Self.deadline))")
+    } catch {
+      throw error as? DeliveryError ?? DeliveryError("the request failed")
+    }
+  }
+
+  /// - Throws: `failedPrecondition`, which a client does not retry.
+  package func test(_ receiver: AlertReceiver, in view: StoreView, now: Timestamp) async throws(WarrenError) {
+    let condition = Condition(
+      "test", .warning, .alert(receiver.name), since: now, summary: "this is a test of Warren's alerts",
+      nextStep: "nothing to do")
+    do { _ = try await send([AlertNotice(condition)], to: receiver, cluster: view.cluster?.id) } catch {
+      throw WarrenError(
+        .failedPrecondition,
+        "alert \(receiver.name) was not delivered to \(receiver.redactedURL); \(error.reason); "
+          + "check the URL, its --format, and that the managers can reach it")
+    }
+    tested.withLockedValue { _ = $0.insert(receiver.id) }
+  }
+}

@@ -1,0 +1,19 @@
+import ClusterModel
+import ClusterStore
+import Consensus
+import Protection
+
+/// All that conditions are computed from.
+struct ConditionInputs {
+  var view: StoreView
+  var now: Timestamp
+  var raft = RaftOverview.alone
+  /// Why the leader has not started an automatic failover.
+  var failoverObstacles: [StandbyGroupID: String] = [:]
+  /// By condition id: when it began, as first computed. The store dates some only by their latest change.
+  var onsets: [String: Timestamp] = [:]
+  /// Empty on a follower.
+  var replicas: [StandbyGroupID: ReplicaReport] = [:]
+  /// Empty on a follower.
+  var failingLoops: [Condition] = []
+}

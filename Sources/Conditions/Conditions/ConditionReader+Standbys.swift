@@ -1,0 +1,36 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import Protection
+import WarrenAPI
+package import WarrenProto
+
+extension ConditionReader {
+  /// For each volume that has a standby, or is to get one.
+  package func standbys(in view: StoreView, now: Timestamp) -> [VolumeID: Warren_V1_StandbyStatus] {
+    var answers: [VolumeID: Warren_V1_StandbyStatus] = [:]
+    for volume in view.volumes {
+      guard let policy = volume.standby, volume.obstacleToStandby == nil else { continue }
+      answers[volume.id] = .with {
+        $0.state = StandbyStatus.State.pending.rawValue
+        $0.reason = volume.hasData ? "a node is being chosen" : "the volume has no data yet"
+        $0.policy = policy.wire
+      }
+    }
+    for status in StandbyStatus.all(in: view, reports: replicas.reports(now: now), now: now) {
+      let answer = status.wire(in: view)
+      for id in status.group.members.keys { answers[id] = answer }
+    }
+    return answers
+  }
+
+  /// By the volume's name; nil for one without a copy. Empty on a follower.
+  package func standbyAges(in view: StoreView, now: Timestamp) -> [String: Duration?] {
+    var ages: [String: Duration?] = [:]
+    let reports = replicas.reports(now: now)
+    for status in StandbyStatus.all(in: view, reports: reports, now: now) where status.report != nil {
+      for volume in view.volumes(of: status.group) { ages.updateValue(status.replica?.age, forKey: volume.name) }
+    }
+    return ages
+  }
+}

@@ -1,0 +1,32 @@
+package import ClusterModel
+package import ClusterStore
+package import Consensus
+package import ManagerCore
+package import NIOConcurrencyHelpers
+package import Protection
+
+/// Gathers the inputs of `Conditions` on one manager.
+package final class ConditionReader: Sendable {
+  private let store: ClusterStore
+  private let overview: @Sendable () -> RaftOverview
+  /// Set by `FailoverLoop` while this manager leads.
+  package let failoverObstacles = NIOLockedValueBox<[StandbyGroupID: String]>([:])
+  /// Set by `AlertLoop` while this manager leads.
+  let onsets = NIOLockedValueBox<[String: Timestamp]>([:])
+  /// Filled by `StandbyLoops` while this manager leads.
+  package let replicas = ReplicaMonitor()
+  package let loopFailures = LoopFailures()
+
+  package init(store: ClusterStore, overview: @escaping @Sendable () -> RaftOverview) {
+    self.store = store
+    self.overview = overview
+  }
+
+  package func conditions(in view: StoreView) -> [Condition] {
+    Conditions.find(
+      ConditionInputs(
+        view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
+        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(now: store.now()),
+        failingLoops: loopFailures.conditions))
+  }
+}

@@ -1,0 +1,84 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+
+/// What is wrong now: the one list behind `warren status`, alerts, metrics and the dashboard. Pure.
+enum Conditions {
+  /// A new kind of condition needs only a function here.
+  private static var rules: [(ConditionInputs) -> [Condition]] {
+    [
+      IngressConditions.find, HTTPSConditions.find, FailoverConditions.find,
+      ManagerConditions.find, NodeConditions.find, ServiceConditions.find, CertificateConditions.find,
+      BackupConditions.find, StandbyConditions.find, failingReceivers, lostData,
+      AddressConditions.find, \.failingLoops,
+    ]
+  }
+
+  /// - Returns: the critical ones first.
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    let silenced = Set(AlertRules.silences(at: inputs.now, in: view).map(\.subject))
+    let open = view.alertReceivers.flatMap(\.notices).filter { $0.endedAt == nil }.map(\.condition)
+    let onsets = inputs.onsets.merging(open.map { ($0.id, $0.since) }, uniquingKeysWith: min)
+    var conditions: [Condition] = []
+    for var condition in rules.flatMap({ $0(inputs) }) {
+      condition.since = min(onsets[condition.id] ?? condition.since, inputs.now)
+      let stacks = condition.services.compactMap { view.service(named: $0)?.spec.stack }
+      condition.stacks = Set(condition.stacks + stacks).sorted()
+      condition.isSilenced = condition.isCovered(by: silenced)
+      condition.summary = condition.summary.clipped(toBytes: 700)
+      condition.nextStep = condition.nextStep.clipped(toBytes: 400)
+      condition.detail = condition.detail.clipped(toBytes: 700)
+      conditions.append(condition)
+    }
+    return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
+  }
+
+  /// Whether a condition may have left the list only because its node went down.
+  static func isMasked(_ condition: Condition, in view: StoreView) -> Bool {
+    let down = condition.nodes.filter { view.node($0)?.state == .down }
+    if down.isEmpty { return false }
+    if condition.subject.isNode { return true }
+    return condition.services.compactMap(view.service(named:)).contains {
+      !ServiceSlots($0, in: view).downNodes.isDisjoint(with: down)
+    }
+  }
+
+  /// Also of a stack that is down, which has no task to wait for it.
+  private static func lostData(_ inputs: ConditionInputs) -> [Condition] {
+    let lost = inputs.view.volumes.filter { $0.hold == .lost }
+    guard let since = lost.map(\.meta.updatedAt).min() else { return [] }
+    var condition = Condition(
+      "data-not-restored", .critical, .cluster, since: since,
+      summary: "data of lost machines is not restored yet: \(lost.map(\.backupName).abridgedList)",
+      nextStep: "if 'warren operation list' shows no restore under way: warren backup restore --lost")
+    condition.stacks = lost.flatMap(\.lastUsers).map(\.stack).filter { !$0.isEmpty }
+    return [condition]
+  }
+
+  private static func failingReceivers(_ inputs: ConditionInputs) -> [Condition] {
+    inputs.view.alertReceivers.compactMap { receiver in
+      guard let failure = receiver.failure, failure.count >= 3 else { return nil }
+      return Condition(
+        "alert-failing", .warning, .alert(receiver.name), since: failure.since,
+        summary: "alert \(receiver.name) cannot be delivered: \(failure.reason)",
+        nextStep: "warren alert test \(receiver.name)")
+    }
+  }
+}
+
+extension Condition {
+  /// A shortened list must still show a lost quorum or node, which may be the cause of the rest.
+  fileprivate var rank: Int {
+    (severity == .critical ? 0 : 4) + (["cluster", "node", "service"].firstIndex(of: subject.kind) ?? 3)
+  }
+
+  fileprivate func isCovered(by silenced: Set<ConditionSubject>) -> Bool {
+    func coversAll(_ subjects: [ConditionSubject]) -> Bool { !subjects.isEmpty && silenced.isSuperset(of: subjects) }
+    if silenced.contains(.cluster) || silenced.contains(subject) { return true }
+    // Work on a service does not explain a fault of its node. Work on the peers explains a broken path.
+    if subject.isNode { return coversAll(nodes.map(ConditionSubject.node).filter { $0 != subject }) }
+    return coversAll(nodes.map(ConditionSubject.node)) || coversAll(services.map(ConditionSubject.service))
+      || coversAll(stacks.map(ConditionSubject.stack))
+  }
+}

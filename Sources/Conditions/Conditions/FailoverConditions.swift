@@ -1,0 +1,60 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import Protection
+
+/// Failovers that have lost writes, and those that are needed and do not happen.
+enum FailoverConditions {
+  /// It reports an event, so alerts do not wait for it to last.
+  static let failedOver = "failed-over"
+  /// Long enough that a failover at night is still shown the next day.
+  private static let shownFor = Duration.seconds(24 * 3600)
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let superseded = inputs.view.volumes.filter { $0.kind == .superseded }.sorted { $0.name < $1.name }
+    return Dictionary(grouping: superseded, by: \.superseded?.at).values.compactMap { loss(of: $0, inputs) }
+      + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
+  }
+
+  /// - Parameter records: of the data that one failover has superseded.
+  private static func loss(of records: [ClusterVolume], _ inputs: ConditionInputs) -> Condition? {
+    guard let old = records.first, let event = old.superseded, inputs.now - event.at < shownFor else { return nil }
+    let names = records.compactMap(\.superseded?.volume)
+    let recovery = records.map { $0.isPath ? "look in \($0.path) there" : "run 'warren volume export \($0.name) FILE'" }
+      .joined(separator: ", and ")
+    var condition = Condition(
+      failedOver, .warning, ConditionSubject("volume", event.volume),
+      incident: "\(failedOver)-\(event.at.inWholeSeconds)", since: event.at,
+      summary: "volume \(names.abridgedList) failed over from node \(old.nodeID ?? "") with its data as of "
+        + "\(event.dataTime.inWholeSeconds), \(DurationText.format(event.at - event.dataTime)) earlier; "
+        + "later writes are lost" + (records.contains(where: \.isPath) ? "; its path is now a volume" : ""),
+      nextStep: "to recover them when that node is back, \(recovery); "
+        + "then: warren volume delete \(records.map(\.name).joined(separator: " "))")
+    condition.stacks = stacks(of: names.compactMap(inputs.view.volume(named:)))
+    return condition
+  }
+
+  private static func waiting(_ group: StandbyGroup, _ inputs: ConditionInputs) -> Condition? {
+    let view = inputs.view
+    let volumes = view.volumes(of: group)
+    guard let name = volumes.map(\.name).min() else { return nil }
+    let isRunning = view.unfinishedFailover(of: group.id) != nil
+    let obstacle = FailoverPlan.obstacle(to: group, in: view) ?? inputs.failoverObstacles[group.id]
+    let mode = group.policy.failover == .auto ? "its standby is being checked" : "its failover is manual"
+    let node = view.node(group.primary)
+    var condition = Condition(
+      "not-failed-over", .critical, ConditionSubject("volume", name), since: node?.meta.updatedAt ?? inputs.now,
+      summary: "volume \(name) is on node \(group.primary), which \(node == nil ? "was removed" : "is down"), "
+        + "and has not failed over: \(isRunning ? "a failover is under way" : obstacle ?? mode)",
+      nextStep: isRunning
+        ? "warren operation list" : "bring the node back, or see what would be lost: warren volume failover \(name)")
+    condition.nodes = [group.primary]
+    condition.stacks = stacks(of: volumes)
+    return condition
+  }
+
+  private static func stacks(of volumes: [ClusterVolume]) -> [String] {
+    volumes.flatMap(\.lastUsers).map(\.stack).filter { !$0.isEmpty }
+  }
+}

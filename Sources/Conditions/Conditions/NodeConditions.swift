@@ -1,0 +1,86 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+
+/// Nodes that are down, and the faults that the others report.
+enum NodeConditions {
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    let down = view.nodes.filter { $0.state == .down && !$0.leaving }
+    var stranded: [NodeID: Set<String>] = [:]
+    for service in view.services where !down.isEmpty {
+      for node in ServiceSlots(service, in: view).downNodes { stranded[node, default: []].insert(service.spec.name) }
+    }
+    return down.compactMap { outage(of: $0, stranded: stranded[$0.id] ?? [], in: view) }
+      + view.nodes.filter { $0.state == .ready }.flatMap { faults(of: $0, in: view) }
+  }
+
+  private static func outage(of node: ClusterNode, stranded: Set<String>, in view: StoreView) -> Condition? {
+    if node.availability == .drain, stranded.isEmpty { return nil }
+    let replaced = view.tasks(onNode: node.id).filter {
+      $0.run == nil && $0.desiredState == .shutdown && ($0.retiredAt ?? .epoch) >= node.meta.updatedAt
+    }
+    let moved = Set(replaced.map(\.serviceName)).subtracting(stranded)
+    var summary = "node \(node.id) is down"
+    if !stranded.isEmpty { summary += "; missing replicas: \(stranded.abridgedList)" }
+    if !moved.isEmpty { summary += "; moved to other nodes: \(moved.abridgedList)" }
+    var condition = Condition(
+      "node-down", .critical, .node(node.id), since: node.meta.updatedAt, summary: summary,
+      nextStep: "check its power and network, then run 'warren doctor' on \(node.id)")
+    condition.detail = node.message
+    condition.nodes = [node.id]
+    condition.services = stranded.union(moved).sorted()
+    return condition
+  }
+
+  private static func faults(of node: ClusterNode, in view: StoreView) -> [Condition] {
+    var found: [Condition] = []
+    if !node.diskPressure.isEmpty || node.reportedFaults.isDiskLow {
+      let next = "free space on \(node.id); see 'warren volume list' and 'warren image prune'"
+      found.append(node.warning("disk-low", "has a disk that is nearly full", next: next, detail: node.diskPressure))
+    }
+    if !node.runtimeProblem.isEmpty {
+      found.append(node.warning("runtime-down", "cannot use its container runtime", detail: node.runtimeProblem))
+    }
+    if let problem = AddressRules.networkProblem(of: node, in: view) {
+      found.append(node.warning("outside-network", "is outside the cluster network", detail: problem))
+    }
+    if let broken = brokenPaths(of: node, in: view) { found.append(broken) }
+    for index in found.indices {
+      let running = view.tasks(onNode: node.id).filter { $0.desiredState == .running }
+      found[index].services = Set(running.map(\.serviceName)).sorted()
+    }
+    return found
+  }
+
+  private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {
+    // A single worker needs no mesh, and managers without containers do not open theirs for it.
+    guard view.nodes.contains(where: { $0.id != node.id && $0.roles.contains(.worker) }) else { return nil }
+    if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
+    // A path that both ends report belongs to the node with the lower id.
+    let peers = node.reportedFaults.unreachablePeers.compactMap(view.node).filter {
+      $0.state == .ready && !($0.id < node.id && $0.reportedFaults.unreachablePeers.contains(node.id))
+    }.map(\.id)
+    if peers.isEmpty { return nil }
+    var condition = node.warning(
+      "mesh-broken", "cannot reach \(peers.abridgedList) over the mesh", next: "warren network peers --node \(node.id)")
+    condition.nodes += peers
+    return condition
+  }
+}
+
+extension ClusterNode {
+  /// A node that was downgraded never withdraws its last report.
+  var reportedFaults: NodeFaults { description.featureLevel >= .safeguards ? faults ?? NodeFaults() : NodeFaults() }
+
+  func warning(
+    _ kind: String, _ predicate: String, since: Timestamp? = nil, next: String? = nil, detail: String = ""
+  ) -> Condition {
+    var condition = Condition(
+      kind, .warning, .node(id), since: since ?? meta.updatedAt, summary: "node \(id) \(predicate)",
+      nextStep: next ?? "run 'warren doctor' on \(id)")
+    condition.detail = detail
+    condition.nodes = [id]
+    return condition
+  }
+}

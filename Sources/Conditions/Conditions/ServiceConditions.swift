@@ -1,0 +1,214 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+import Stacks
+
+/// The conditions of one service. The messages of tasks and rollouts can quote a container, so they are only details.
+struct ServiceConditions {
+  /// The service runs again after such a rollback, so nothing else would end the condition.
+  private static let rollbackShownFor = Duration.seconds(86_400)
+
+  private let service: ClusterService
+  private let view: StoreView
+  private let now: Timestamp
+  /// Those that should run, on nodes that are not down, without `candidates`.
+  private var tasks: [ClusterTask] = []
+  /// The new tasks of a rollout whose slots an old task still serves. Their faults are the rollout's.
+  private var candidates: [ClusterTask] = []
+
+  private var name: String { service.spec.name }
+  private var logs: String { "warren service logs \(name)" }
+  private var listTasks: String { "warren service ps \(name)" }
+
+  private init(_ service: ClusterService, _ inputs: ConditionInputs) {
+    self.service = service
+    view = inputs.view
+    now = inputs.now
+    let all = view.tasks(ofService: service.id).filter { $0.desiredState == .running && !inputs.view.isOnDownNode($0) }
+    let served = Set(all.filter { $0.revision != service.revision && $0.status.isServing }.map(\.displayName))
+    for task in all.sorted(by: { ($0.slot, $0.id) < ($1.slot, $1.id) }) {
+      let isCandidate = task.revision == service.revision && served.contains(task.displayName)
+      if isCandidate { candidates.append(task) } else { tasks.append(task) }
+    }
+  }
+
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    inputs.view.services.filter(\.isMeantToRun).flatMap { service in
+      let rules = Self(service, inputs)
+      return [rules.health(), rules.rollout() ?? rules.stalledRollout(), rules.dataLeftBehind()].compactMap(\.self)
+    }
+  }
+
+  private func health() -> Condition? {
+    if service.waitsToStart { return blocked() }
+    return service.spec.schedule != nil ? job() : crashLoop() ?? gap() ?? memoryKill()
+  }
+
+  /// A dependency that fails has its own condition. One that is stopped has none.
+  private func blocked() -> Condition? {
+    let stopped = StartGate.blockers(of: service, in: view).filter { view.service(named: $0)?.isMeantToRun != true }
+    guard let first = stopped.first else { return nil }
+    let text = "has not started: it waits for \(first), which is stopped"
+    return condition("replicas-missing", .critical, text, [], next: "warren service start \(first)")
+  }
+
+  private func crashLoop() -> Condition? {
+    let looping = tasks.filter { $0.isInCrashLoop(at: now) }
+    guard let task = looping.first else { return nil }
+    let since = looping.compactMap(\.crashes?.since).min()
+    let which = looping.map(\.displayName).abridgedList
+    if task.couldNotStart {
+      return condition("cannot-start", .critical, "cannot start \(which)", looping, since: since, next: listTasks)
+    }
+    if task.wasStoppedByItsCheck {
+      let text = "keeps failing its health check: \(which)"
+      return condition("unhealthy", .critical, text, looping, since: since, next: listTasks)
+    }
+    if task.ranOutOfMemory {
+      let text = "keeps running out of memory: \(which)"
+      return condition("out-of-memory", .critical, text, looping, since: since, next: raiseMemory)
+    }
+    let text = "keeps crashing: \(which)\(task.exitNote)"
+    return condition("crash-loop", .critical, text, looping, since: since, next: logs)
+  }
+
+  private func memoryKill() -> Condition? {
+    let killed = tasks.filter { task in
+      task.ranOutOfMemory && task.crashes.map { now - $0.lastAt < CrashStreak.window } == true
+    }
+    guard let since = killed.compactMap(\.crashes?.lastAt).min() else { return nil }
+    let text = "ran out of memory: \(killed.map(\.displayName).abridgedList) was restarted"
+    return condition("out-of-memory", .warning, text, killed, since: since, next: raiseMemory)
+  }
+
+  private var raiseMemory: String { "see 'warren stats', and raise the memory limit of \(name)" }
+
+  private func gap() -> Condition? {
+    let slots = ServiceSlots(service, in: view)
+    let missing = slots.missing
+    let severity: Condition.Severity = slots.ready == 0 ? .critical : .warning
+    let count = "\(slots.ready) of \(slots.desired) replicas ready"
+    if let task = missing.first(where: { $0.status.state == .failed }) {
+      let text = "failed and is not restarted: \(task.displayName)\(task.exitNote)"
+      return condition("task-failed", severity, text, [task], next: task.couldNotStart ? listTasks : logs)
+    }
+    let unhealthy = tasks.filter { $0.status.state == .running && $0.status.health?.state == .unhealthy }
+    if !unhealthy.isEmpty {
+      let text = "is unhealthy: \(unhealthy.map(\.displayName).abridgedList); \(count)"
+      return condition("unhealthy", severity, text, unhealthy, next: listTasks)
+    }
+    guard let task = missing.first else { return slots.desired == 0 ? withoutNodes() : nil }
+    if task.awaitsVerification || !ServiceSlots.awaitedData(of: task, in: view).isEmpty {
+      return condition("waiting-for-data", severity, "waits for its data; \(count)", missing, next: listTasks)
+    }
+    let hasCrashed = task.crashes != nil && !task.couldNotStart && !task.wasStoppedByItsCheck
+    let state = task.status.state == .running ? "not ready" : "\(task.status.state)"
+    let text = "has \(count): \(task.displayName) is \(state)\(task.exitNote)"
+    return condition("replicas-missing", severity, text, missing, next: hasCrashed ? logs : listTasks)
+  }
+
+  /// A global service has no pending task to show that its constraints match no node.
+  private func withoutNodes() -> Condition? {
+    guard service.spec.mode == .global, ServiceSlots.eligibleNodes(for: service, in: view).isEmpty else { return nil }
+    return condition("replicas-missing", .critical, "runs on no node", [], next: "warren service inspect \(name)")
+  }
+
+  private func job() -> Condition? {
+    let runs = view.runs(ofService: service.id).filter { !$0.isOneOff }.sorted { $0.meta.createdAt > $1.meta.createdAt }
+    // A run that is under way, or was stopped by hand, does not show that the job works again.
+    let failed = runs.prefix { $0.status.state != .complete }.filter {
+      $0.status.state.isTerminal && $0.status.state != .shutdown
+    }
+    if let run = failed.first {
+      return condition(
+        "job-failed", .warning, "failed its last run: \(run.displayName)\(run.exitNote)", [run],
+        since: failed.last?.meta.updatedAt, next: run.hasRun ? logs : listTasks)
+    }
+    guard let run = runs.first, !run.status.state.isTerminal, ServiceSlots.unavailableNodes(for: run, in: view).isEmpty
+    else {
+      return nil
+    }
+    if run.isPlaced { return overrun(run) }
+    if run.status.message.isEmpty
+      || ServiceSlots.awaitedData(of: run, in: view).contains(where: { $0.transfer != nil })
+    {
+      return nil
+    }
+    return condition("job-waiting", .warning, "has a due run that fits no node", [run], next: listTasks)
+  }
+
+  /// Runs never overlap, so one that hangs stops all later ones.
+  private func overrun(_ run: ClusterTask) -> Condition? {
+    guard let schedule = service.spec.schedule, let due = service.scheduleState.nextRunAt, due < now else { return nil }
+    let latest = due + .seconds(3600)
+    let limit = min((try? Timetable(schedule))?.next(after: due) ?? latest, latest)
+    guard limit < now else { return nil }
+    return condition(
+      "job-waiting", .warning, "misses its schedule: \(run.displayName) has not ended", [run], since: limit,
+      next: "warren task stop \(run.id), and give the job a --job-timeout")
+  }
+
+  private func stalledRollout() -> Condition? {
+    let stuck = candidates.filter {
+      $0.status.state == .pending && !$0.status.message.isEmpty || $0.status.state == .failed
+        || $0.status.health?.state == .unhealthy || $0.isInCrashLoop(at: now)
+    }
+    guard let task = stuck.first else { return nil }
+    let text = "has a stalled rollout: the new \(task.displayName) \(task.isPlaced ? "fails" : "fits no node")"
+    return condition("rollout-stalled", .warning, text, stuck, next: listTasks, incident: "rollout-failed")
+  }
+
+  private func rollout() -> Condition? {
+    guard let rollout = service.rollout else { return nil }
+    let isPaused = rollout.state == .paused && rollout.isPausedByFailure
+    let wasRolledBack = rollout.isRolledBackByFailure && now - rollout.startedAt < Self.rollbackShownFor
+    guard isPaused || wasRolledBack else { return nil }
+    var found = condition(
+      "rollout-failed", .warning, "has a failed rollout, which \(isPaused ? "is paused" : "was rolled back")", [],
+      since: isPaused ? service.meta.updatedAt : rollout.startedAt, next: "warren service history \(name)",
+      incident: nil)
+    found.detail = rollout.message
+    if !isPaused { found.nextStep += "; to dismiss this: warren service update \(name) --force" }
+    return found
+  }
+
+  private func dataLeftBehind() -> Condition? {
+    // A note that names the task's own node is about a changed mount, not about a failover.
+    let moved = tasks.filter { task in
+      guard let node = task.nodeID, !task.volumeNote.isEmpty, !task.status.state.isTerminal else { return false }
+      return !task.volumeNote.hasSuffix("on node \(node)")
+    }
+    guard let task = moved.first else { return nil }
+    let left = task.dataFindings.filter { $0.kind == .dataLeftBehind && $0.path.isEmpty }
+    let commands = left.map { "warren volume adopt \($0.object.name)" }.joined(separator: " && ")
+    let way =
+      left.first?.node.map { "to get it back once node \($0) is up: \(commands)" }
+      ?? "'\(listTasks)' says where the data is"
+    var found = condition(
+      "data-left-behind", .warning, "runs without its earlier data: \(moved.map(\.displayName).abridgedList)", moved,
+      since: task.meta.createdAt,
+      next: "\(way); to go on without it: warren service update \(name) --force",
+      incident: nil)
+    found.detail = task.volumeNote
+    return found
+  }
+
+  /// A container that lacks, crashes and is unhealthy in turns is one incident.
+  private func condition(
+    _ kind: String, _ severity: Condition.Severity, _ predicate: String, _ affected: [ClusterTask],
+    since: Timestamp? = nil, next: String, incident: String? = "health"
+  ) -> Condition {
+    // A pending task is written again whenever the scheduler's reason changes.
+    let onsets = affected.map { $0.status.state == .pending ? $0.meta.createdAt : $0.meta.updatedAt }
+    var condition = Condition(
+      kind, severity, .service(name), incident: incident, since: since ?? onsets.min() ?? now,
+      summary: "\(service.spec.schedule == nil ? "service" : "job") \(name) \(predicate)", nextStep: next)
+    let status = affected.first?.status
+    let reasons: [String?] = [status?.health?.output, status?.message, status?.lastExit?.reason]
+    condition.detail = reasons.compactMap(\.self).first { !$0.isEmpty } ?? ""
+    condition.nodes = Set(affected.compactMap(\.nodeID)).sorted()
+    condition.services = [name]
+    return condition
+  }
+}

@@ -1,0 +1,163 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// Decides which data the mounts of changed services get, and says what that means: docs/design/data.md. Pure.
+///
+/// Every command that changes a service runs it in its own transaction, after the change.
+package struct DataPlan: Sendable {
+  let survey: DataSurvey
+  /// The node on the client's machine.
+  let localNode: NodeID?
+  let now: Timestamp
+  /// Nodes whose data the command gives up.
+  var abandoned: Set<NodeID> = []
+  /// False for scaling and rollbacks, which must not replace a missing path with an empty one.
+  package var remakesPaths = true
+
+  /// They have to fit one answer, together with the services.
+  private static let mostFindings = 500
+
+  package init(survey: DataSurvey, localNode: NodeID? = nil, now: Timestamp) {
+    self.survey = survey
+    self.localNode = localNode
+    self.now = now
+  }
+
+  /// - Parameter orphans: the services of the stack that the file no longer has, whether they are pruned or not.
+  /// - Throws: `failedPrecondition` when a slot's data is on two nodes, or would get a writer that nothing asked for.
+  package func apply(
+    to ids: [ServiceID], orphans: [ClusterService] = [], in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    guard transaction.view.supports(.dataRecords) else {
+      try requireOneNode(for: ids, in: transaction)
+      return []
+    }
+    let mounts = ids.compactMap(transaction.view.service).contains { !$0.spec.task.container.mounts.isEmpty }
+    if !mounts, transaction.view.volumes.isEmpty, survey.nodes.isEmpty { return [] }
+    try requireVolumes(of: ids, in: transaction.view)
+    var findings = try RecordRepair(survey: survey, now: now).repairVolumes(of: ids, in: &transaction)
+    findings += try PathPlacement(plan: self).claimPaths(of: ids, in: &transaction)
+    findings += try remakeMissingPaths(of: ids, in: &transaction)
+    try requireOneNode(for: ids, in: transaction)
+    let report = DataReport(of: ids, orphans: orphans, from: transaction.base, to: transaction.view, survey: survey)
+    try report.requireOneWriter()
+    findings += report.findings(except: findings)
+    findings += try StandbyReview.apply(to: ids, in: &transaction)
+    let warnings = findings.filter { $0.severity == .warning }
+    return Array((warnings + findings.filter { $0.severity == .info }).prefix(Self.mostFindings))
+  }
+
+  /// An older template may mount the copy of a relative path that has become a directory on a node since.
+  private func requireVolumes(of ids: [ServiceID], in view: StoreView) throws(WarrenError) {
+    for spec in ids.compactMap(view.service).map(\.spec) {
+      guard let record = spec.task.namedVolumes.compactMap({ view.volume(named: $0.source) }).first(where: \.isPath)
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(spec.name) mounts \(record.name) as a volume, but that is now \(record.placeText); "
+          + "nothing was changed; deploy its Compose file again")
+    }
+  }
+
+  private func requireOneNode(for ids: [ServiceID], in transaction: StoreTransaction) throws(WarrenError) {
+    for service in ids.compactMap(transaction.view.service)
+    where service.spec != transaction.base.service(service.id)?.spec {
+      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
+    }
+  }
+
+  /// An unattended start never makes a directory that had data. A deploy does, because deleting the directory and
+  /// deploying again is how people start afresh.
+  private func remakeMissingPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    let resolver = MountResolver(transaction.view)
+    var findings: [Finding] = []
+    for service in ids.compactMap(transaction.view.service) {
+      for data in resolver.data(of: service) {
+        guard var record = transaction.view.volume(data.record.id), record.isPath, record.hold == nil,
+          service.spec.task.container.mount(at: data.target)?.createsSource == true,
+          survey.state(of: record.path, on: record.nodeID) == .missing, record.hasData || survey.copy(of: record) != nil
+        else { continue }
+        // Neither a reader nor a new writer may let another service's writer start empty.
+        let users = record.lastUsers.compactMap { transaction.view.service(named: $0.service) }
+        let writers = users.filter { $0.spec.task.writtenPaths.contains(record.path) }
+        let isNew = transaction.base.volume(record.id)?.hasUser(data.service) != true
+        if writers.contains(where: { !data.isWritten || isNew && !ids.contains($0.id) }) { continue }
+        // A task that stays still has the directory that it mounted.
+        let isHeld = transaction.view.tasks(using: [record]).contains {
+          $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running
+        }
+        if let advice = StandbyGuards.lossAdvice(for: record, in: transaction.view) {
+          let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
+          findings.append(record.finding(.dataMissing, text))
+          continue
+        }
+        guard remakesPaths, !isHeld, service.spec.mode.replicas != 0 else {
+          let advice = "mount its disk, or start empty with: warren service update \(data.service) --force"
+          let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
+          findings.append(record.finding(.dataMissing, text))
+          continue
+        }
+        try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
+        record.dataID = VolumeID.random().rawValue
+        record.hasData = false
+        try transaction.put(record)
+        findings.append(
+          record.finding(
+            .dataMissing,
+            "\(record.placeText) had data and is missing; \(data.mountText) starts with an empty directory there; "
+              + "if its disk is not mounted, mount it and run: warren service update \(data.service) --force"))
+      }
+    }
+    return findings
+  }
+}
+
+extension DataPlan {
+  /// For a change of one service that may give up its pins.
+  package func apply(
+    to id: ServiceID, releasingPins: Bool, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    var plan = self
+    if releasingPins { plan.abandoned = try PathClaims.releasePaths(of: id, now: now, in: &transaction) }
+    if transaction.base.service(id)?.revision == transaction.view.service(id)?.revision { plan.remakesPaths = false }
+    let findings = try plan.apply(to: [id], in: &transaction)
+    let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
+    return findings.filter { $0.kind != .dataKept || !isSameTemplate }
+  }
+
+  /// Forgets a path, so that its users start on another node. The files stay where they are.
+  package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if record.hold == .lost { return [try DataRelocation.releaseLost(path: record, now: now, in: &transaction)] }
+    if let origin = record.origin {
+      let path = origin.path.isEmpty ? "PATH" : origin.path
+      throw WarrenError(
+        .failedPrecondition,
+        "\(record.placeText) is a relative path of \(origin.project); nothing was changed; "
+          + "to give it up, deploy from the machine that has what it should hold, with --use-local \(path)")
+    }
+    let users = transaction.view.volumeUsers()[record.id] ?? []
+    try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
+    try transaction.remove(record)
+    var ids: [ServiceID] = []
+    for var service in users.compactMap(transaction.view.service(named:)) where !service.deleting {
+      service.pins = service.pins.filter { $0.value != record.nodeID }
+      try transaction.put(service)
+      // Its other paths there would hold it on that node.
+      for var other in transaction.view.volumes where other.isPath && other.nodeID == record.nodeID {
+        guard other.kind == .absolutePath, service.spec.mode != .global else { continue }
+        other.removeUser(service.spec.name)
+        try transaction.put(other)
+      }
+      ids.append(service.id)
+    }
+    var plan = self
+    plan.abandoned = Set([record.nodeID].compactMap(\.self))
+    plan.remakesPaths = false
+    let findings = try plan.apply(to: ids, in: &transaction)
+    for service in ids.compactMap(transaction.view.service) {
+      try VolumeUsage.checkVolumes(of: service, in: transaction.view)
+    }
+    return findings.filter { $0.kind != .dataKept }
+  }
+}

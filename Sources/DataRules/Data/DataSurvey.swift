@@ -1,0 +1,148 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// What the nodes have on their disks. They know best whether data exists: a path has no record before its first
+/// deploy, and after a restore the store is older than the disks.
+package struct DataSurvey: Sendable {
+  /// A directory, or the note of a path, with the node that has it.
+  struct Found: Equatable {
+    let node: NodeID
+    let copy: VolumeCopy
+
+    var usedAt: Timestamp { copy.usedAt ?? .epoch }
+  }
+
+  /// Of the nodes that answered.
+  var nodes: [NodeID: NodeData] = [:]
+  /// The workers that did not.
+  var silent: Set<NodeID> = []
+
+  /// Of no node. A plan made with it changes no record because of what is on a disk.
+  package init() {}
+
+  /// Nil when that is not known.
+  package func state(of path: String, on node: NodeID?) -> NodeData.PathState? {
+    node.flatMap { nodes[$0]?.paths[path] }
+  }
+
+  func nodes(where path: String, is state: NodeData.PathState) -> [NodeID] {
+    nodes.filter { $0.value.paths[path] == state }.keys.sorted()
+  }
+
+  /// The directory that the record names, or its node's note of its path. It may be in the trash.
+  func copy(of volume: ClusterVolume) -> VolumeCopy? {
+    volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }
+  }
+
+  /// Whether its node has answered, and does not have its directory in use.
+  func lacks(_ volume: ClusterVolume) -> Bool {
+    guard let node = volume.nodeID, nodes[node] != nil else { return false }
+    return copy(of: volume).map { $0.deletedAt != nil } ?? true
+  }
+
+  /// Those outside the trash, the one that was used last first.
+  func copies(where isWanted: (VolumeCopy) -> Bool) -> [Found] {
+    let found = nodes.flatMap { node, data in
+      data.copies.filter { $0.deletedAt == nil && isWanted($0) }.map { Found(node: node, copy: $0) }
+    }
+    return found.sorted { ($1.usedAt, $0.node, $0.copy.dataID) < ($0.usedAt, $1.node, $1.copy.dataID) }
+  }
+
+  /// Those that no record names, and that were not given up on purpose.
+  func strays(in view: StoreView, where isWanted: (VolumeCopy) -> Bool) -> [Found] {
+    copies(where: isWanted).filter { found in
+      let discardedAt = view.cluster?.discardedVolumes[found.copy.name.lowercased()]
+      let isDiscarded = discardedAt.map { found.usedAt <= $0 } ?? false
+      // It was undeleted or adopted since, and its machine has another name now.
+      let isWantedAgain = view.volume(named: found.copy.name)?.dataID == found.copy.dataID
+      return (!isDiscarded || isWantedAgain) && !view.knows(data: found.copy.dataID, on: found.node)
+    }
+  }
+
+  /// - Throws: `alreadyExists` when the volume has data, also if only a node knows of it.
+  package func requireNoData(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
+    if volume.hasData || !lacks(volume) && copy(of: volume)?.isEmpty == false {
+      throw WarrenError(
+        .alreadyExists, "volume \(volume.name) has data already; nothing was imported; use --replace, or another name")
+    }
+    let strays = strays(in: view) { $0.path.isEmpty && !$0.isEmpty && $0.name.lowercased() == volume.name.lowercased() }
+    guard let stray = strays.first else { return }
+    throw WarrenError(
+      .alreadyExists,
+      "node \(stray.node) has data of volume \(volume.name) that the cluster does not know; nothing was imported; "
+        + "use that with 'warren volume adopt \(stray.copy.dataID)', or import with --replace")
+  }
+}
+
+extension VolumeCopier {
+  /// Long enough for a worker to find a new leader.
+  package static let reconnectWait = Duration.seconds(3)
+  private static let answerWait = Duration.seconds(5)
+
+  /// Asks every worker.
+  /// - Parameter wait: for one that has no session, and is not known to be down.
+  package func survey(
+    paths: some Sequence<String>, in view: StoreView, wait: Duration = reconnectWait,
+    clock: any Clock<Duration> = .continuous
+  ) async -> DataSurvey {
+    let paths = Set(paths).sorted()
+    let workers = view.nodes.filter { $0.roles.contains(.worker) && $0.description.featureLevel >= .volumes }
+    return await withTaskGroup(of: (NodeID, NodeData?).self) { group in
+      for node in workers {
+        group.addTask { (node.id, try? await ask(node, paths, wait: node.state == .ready ? wait : .zero, clock)) }
+      }
+      var survey = DataSurvey()
+      for await (node, data) in group {
+        survey.nodes[node] = data
+        if data == nil { survey.silent.insert(node) }
+      }
+      return survey
+    }
+  }
+
+  private func ask(
+    _ node: ClusterNode, _ paths: [String], wait: Duration, _ clock: any Clock<Duration>
+  ) async throws -> NodeData {
+    for _ in 0..<Int(wait / OperationContext.pollInterval) where !isConnected(node.id) {
+      try await clock.sleep(for: OperationContext.pollInterval)
+    }
+    let operations = try operations(on: node.id, for: "")
+    return try await withDeadline(Self.answerWait) {
+      if node.description.featureLevel >= .dataRecords { return try await operations.surveyData(paths: paths) }
+      var data = NodeData()
+      data.copies = try await operations.listVolumes(nil, withSizes: false)
+      return data
+    }
+  }
+}
+
+extension DataSurvey {
+  /// The paths that a plan for these services asks the nodes about; nil when it has nothing to ask them.
+  package static func pathsToSurvey(for specs: [ServiceSpec], in view: StoreView) -> Set<String>? {
+    guard view.supports(.dataRecords) else { return nil }
+    let mounts = specs.flatMap(\.task.container.mounts)
+    var paths = Set(mounts.compactMap(\.dataPath))
+    // Any image may have a VOLUME whose data is newer than a restored store.
+    if paths.isEmpty, !mounts.contains(where: { $0.kind == .volume }), view.cluster?.restoration == nil { return nil }
+    let names = Set(specs.map { $0.name.lowercased() })
+    let stacks = Set(specs.compactMap(\.stack))
+    let sources = Set(mounts.map { $0.source.lowercased() })
+    for volume in view.volumes {
+      guard let path = volume.hostPath else { continue }
+      let isUsed = volume.lastUsers.contains { names.contains($0.service.lowercased()) || stacks.contains($0.stack) }
+      if isUsed || sources.contains(volume.name.lowercased()) { paths.insert(path) }
+    }
+    return paths
+  }
+
+  /// For a rollback to any of the service's templates.
+  package static func pathsToSurvey(forRollbackOf service: ClusterService, in view: StoreView) -> Set<String>? {
+    pathsToSurvey(
+      for: service.revisions.map { revision in
+        var spec = service.spec
+        spec.task = revision.task
+        return spec
+      }, in: view)
+  }
+}

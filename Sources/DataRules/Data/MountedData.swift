@@ -1,0 +1,128 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+
+/// The record that one mount of a service resolves to.
+package struct MountedData {
+  let service: String
+  let target: String
+  /// Of a named volume that its first task will make, only the name.
+  package let record: ClusterVolume
+  package let isWritten: Bool
+  /// False for one of the nodes that the scheduler may choose.
+  var isCertain = true
+
+  /// `/data of shop_db`.
+  var mountText: String { "\(target) of \(service)" }
+}
+
+/// Resolves the mounts of services by their current templates, as the scheduler will.
+package struct MountResolver {
+  private let view: StoreView
+  private let mounts: MountRecords
+
+  package init(_ view: StoreView) {
+    self.view = view
+    mounts = MountRecords(Array(view.volumes), nodes: view.nodes.map(\.id))
+  }
+
+  /// Each record once for a target. A service without replicas counts as having one.
+  package func data(of service: ClusterService) -> [MountedData] {
+    let spec = service.spec
+    let slots = service.dataSlots
+    var found: [MountedData] = []
+    for mount in spec.task.container.mounts {
+      var seen: Set<String> = []
+      for record in slots.flatMap({ mounts.records(of: mount, slot: $0, service) }) {
+        guard seen.insert("\(record.id)/\(record.name)").inserted else { continue }
+        found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
+      }
+    }
+    for volume in mounts.anonymousVolumes(of: service) {
+      guard let owner = volume.owner, slots.contains(owner.slot), !spec.task.container.covers(owner.target) else {
+        continue
+      }
+      if let home = home(of: service, slot: owner.slot).node, home != volume.nodeID, view.node(home) != nil { continue }
+      guard mayMount(owner.target, service) else { continue }
+      found.append(MountedData(service: spec.name, target: owner.target, record: volume, isWritten: true))
+    }
+    guard spec.mode == .global else { return found }
+    // It has no task on a node that is removed or excluded.
+    return found.filter { $0.record.nodeID.map { view.node($0) != nil && spec.allows($0, in: view) } ?? true }
+  }
+
+  /// The paths that it writes to on whichever node a task comes to: once for each node that it may run on.
+  func unplacedWrites(of service: ClusterService) -> [MountedData] {
+    let spec = service.spec
+    let slots = service.dataSlots
+    return spec.task.container.mounts.filter { !$0.readOnly }.flatMap { mount -> [MountedData] in
+      let volume = mount.kind == .volume ? view.volume(named: mount.source) : nil
+      guard let path = mount.dataPath ?? volume?.hostPath else { return [] }
+      let isPlaced = slots.allSatisfy { slot in
+        slot > 0 && (mount.createsSource || volume != nil)
+          && mounts.records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
+      }
+      if isPlaced { return [] }
+      let nodes = view.nodes.filter { $0.roles.contains(.worker) && spec.allows($0.id, in: view) }
+      return nodes.map(\.id).sorted().map { node in
+        let record = ClusterVolume(id: VolumeID("\(node):\(path)"), path: path, on: node)
+        return MountedData(service: spec.name, target: mount.target, record: record, isWritten: true, isCertain: false)
+      }
+    }
+  }
+
+  func home(of service: ClusterService, slot: Int) -> VolumeHome {
+    guard slot > 0 else { return .anywhere }
+    let task = service.spec.task
+    let volumes = task.namedVolumes.flatMap { mounts.records(of: $0, slot: slot, service) }
+    let anchors = mounts.paths.anchors(of: service.spec.name, slot: slot, task)
+    return VolumeHome(of: task, volumes: volumes, paths: anchors, pin: service.pins[slot])
+  }
+
+  /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.
+  private func mayMount(_ target: String, _ service: ClusterService) -> Bool {
+    let container = service.spec.task.container
+    if container.mount(at: target) != nil { return true }
+    let ofImage = view.tasks(ofService: service.id).filter {
+      $0.spec.container.image == container.image && $0.status.hasMountedVolumes
+        && $0.spec.container.mount(at: target) == nil
+        && !$0.spec.container.covers(target)
+    }
+    if !ofImage.isEmpty { return ofImage.contains { $0.status.anonymousVolumes.contains(target) } }
+    return !service.revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
+  }
+
+  /// Where the slot has anonymous volumes.
+  func anonymousNode(of service: ClusterService, slot: Int) -> NodeID? {
+    mounts.anonymousVolumes(of: service).first { $0.owner?.slot == slot }?.nodeID
+  }
+
+}
+
+extension DataGraph {
+  package init(_ view: StoreView) {
+    self.init(services: view.services, records: Array(view.volumes), nodes: view.nodes.map(\.id))
+  }
+}
+
+extension ClusterVolume {
+  package var keptFinding: Finding { finding(.kept, "\(placeText) is kept") }
+
+  /// Whether a write to one may change the other.
+  func overlaps(_ other: ClusterVolume) -> Bool {
+    if id == other.id { return name == other.name }
+    guard nodeID != nil, nodeID == other.nodeID, let own = hostPath, let path = other.hostPath else { return false }
+    return own.overlaps(path: path)
+  }
+}
+
+extension ServiceSpec {
+  /// Whether its constraints allow the node. Of a removed node only the id is known.
+  package func allows(_ id: NodeID, in view: StoreView) -> Bool {
+    let node = view.node(id)
+    let stand = node ?? ClusterNode(id: id, roles: [], description: NodeDescription(hostname: ""))
+    return task.placement.constraints.compactMap { try? Constraint(parsing: $0) }.allSatisfy {
+      $0.matches(stand) || node == nil && $0.key != .id
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// The operator's decision of which node has a service's path, where that is not evident. Pure.
+package struct PathChoice: Error, CustomStringConvertible {
+  package let path: String
+  let service: String
+  /// 0 for all slots.
+  let slot: Int
+  var candidates: Set<NodeID> = []
+
+  package var description: String { "the node of \(path) has to be chosen" }
+
+  /// The one refusal for a path that several nodes have, or may have.
+  func refusal(_ survey: DataSurvey) -> WarrenError {
+    let places = candidates.sorted().prefix(20).map { node in
+      let detail = survey.nodes[node].map { $0.usage[path]?.text ?? "size unknown" }
+      return "node \(node) (\(detail ?? "does not answer"))"
+    }
+    let user = slot == 0 ? service : "\(service).\(slot)"
+    return WarrenError(
+      .failedPrecondition,
+      "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed; "
+        + "choose with 'warren volume adopt NODE:\(path) --service \(user)', then try again", cause: self)
+  }
+
+  /// Moves the claim to this node. The service need not exist yet.
+  package func choose(_ node: NodeID, _ survey: DataSurvey, in transaction: inout StoreTransaction)
+    throws -> VolumeID
+  {
+    let existing = transaction.view.service(named: service)
+    for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {
+      guard let old = other.nodeID, other.hasUser(service, slot: slot == 0 ? nil : slot) else { continue }
+      guard other.kind == .absolutePath,
+        !transaction.view.tasks(using: [other]).contains(where: { $0.serviceID == existing?.id })
+      else {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(service) has \(other.placeText); nothing was changed; to give that up: warren volume release \(other.id)")
+      }
+      other.removeUser(service, slot: slot == 0 ? nil : slot)
+      try transaction.put(other)
+      try PathClaims.unpin([service], from: old, in: &transaction)
+    }
+    let user = ClusterVolume.User(service: service, stack: existing?.spec.stack ?? "", slot: slot)
+    return try PathClaims.claim(path, on: node, for: user, survey, in: &transaction).id
+  }
+}
+
+extension PathChoice {
+  /// - Parameter user: `SERVICE` or `SERVICE.SLOT`.
+  package init(path: String, user: String) throws(WarrenError) {
+    guard path.isCleanAbsolutePath, path.utf8.count <= 4096,
+      let path = Mount(kind: .bind, source: path, target: path).dataPath,
+      let parts = user.wholeMatch(of: /([A-Za-z0-9][A-Za-z0-9_.-]{0,200}?)(?:\.([0-9]{1,5}))?/)
+    else {
+      throw WarrenError(
+        .invalidArgument, "a path is adopted with: warren volume adopt NODE:/PATH --service NAME[.REPLICA]")
+    }
+    self.init(path: path, service: String(parts.1), slot: parts.2.flatMap { Int($0) } ?? 0)
+  }
+}
+
+extension NodeData.PathUsage {
+  fileprivate var text: String {
+    "\(isPartial ? "at least " : "")\(ByteCount.text(bytes)), modified \(modifiedAt.inWholeSeconds)"
+  }
+}

@@ -1,0 +1,90 @@
+package import ClusterModel
+import ClusterStore
+import Orchestration
+
+/// Changes to the records of paths.
+enum PathClaims {
+  /// Notes that the user's slot gets the path of this node, and makes the record if there is none.
+  @discardableResult
+  static func claim(
+    _ path: String, on node: NodeID, for user: ClusterVolume.User, _ survey: DataSurvey = DataSurvey(),
+    in transaction: inout StoreTransaction
+  ) throws -> ClusterVolume {
+    let existing = PathRecords(transaction.view.volumes)[path].filter { $0.nodeID == node }
+    var record =
+      existing.first { $0.hasUser(user.service) } ?? existing.first
+      ?? ClusterVolume(id: .random(), path: path, on: node)
+    if survey.state(of: path, on: node) == .hasContent { record.hasData = true }
+    if user.slot == 0 || !record.hasUser(user.service, slot: 0) { record.addUser(user) }
+    try transaction.put(record)
+    return record
+  }
+
+  /// Moves the record of a path to the node that its machine has become.
+  static func relocate(_ record: ClusterVolume, to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction)
+    throws -> Finding
+  {
+    try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
+    for var service in Set(record.lastUsers.map(\.service)).compactMap(transaction.view.service(named:))
+    where !service.spec.task.pin {
+      service.pins = service.pins.mapValues { $0 == record.nodeID ? node : $0 }
+      try transaction.put(service)
+    }
+    var moved = record
+    moved.nodeID = node
+    // Another service may have mounted the path under the node's new name already.
+    if var twin = PathRecords(transaction.view.volumes)[record.path].first(where: {
+      $0.nodeID == node && $0.name == record.name
+    }) {
+      for user in record.lastUsers { twin.addUser(user) }
+      twin.hasData = true
+      try transaction.remove(record)
+      moved = twin
+    }
+    try transaction.put(moved)
+    return moved.finding(
+      .dataFound, "the node of \(record.placeText) was removed; node \(node) has that path; it is used")
+  }
+
+  static func unpin(_ services: [String], from node: NodeID, in transaction: inout StoreTransaction) throws {
+    for var service in Set(services).compactMap(transaction.view.service(named:)) where !service.spec.task.pin {
+      service.pins = service.pins.filter { $0.value != node }
+      try transaction.put(service)
+    }
+  }
+
+  /// Gives up the service's claims on nodes that are down, draining or removed, and stops its tasks there.
+  /// - Returns: all such nodes.
+  static func releasePaths(of id: ServiceID, now: Timestamp, in transaction: inout StoreTransaction) throws -> Set<
+    NodeID
+  > {
+    guard let name = transaction.view.service(id)?.spec.name else { return [] }
+    var lost = Set(transaction.view.nodes.map(\.id).filter(transaction.view.isLost))
+    for var record in transaction.view.volumes where record.isPath {
+      guard let node = record.nodeID, transaction.view.isLost(node) else { continue }
+      let constraint = RelativePaths.constraint + node.rawValue
+      if let origin = record.origin, !origin.path.isEmpty, record.hasUser(name),
+        transaction.view.service(id)?.spec.task.placement.constraints.contains(constraint) == true
+      {
+        throw WarrenError(
+          .failedPrecondition,
+          "service \(name) has \(origin.path) on node \(node); nothing was changed; "
+            + "to give that up, deploy its Compose file with --use-local \(origin.path) first")
+      }
+      lost.insert(node)
+      record.removeUser(name)
+      try transaction.put(record)
+    }
+    let held = transaction.view.tasks(ofService: id).filter {
+      $0.paths.contains(where: \.pins) && lost.contains($0.nodeID ?? "")
+    }
+    try VolumeRecords.stop(held.filter { $0.slot > 0 && !$0.status.state.isTerminal }, now: now, in: &transaction)
+    return lost
+  }
+}
+
+extension StoreView {
+  package func isLost(_ id: NodeID) -> Bool {
+    node(id).map { $0.state != .ready || $0.availability != .active } ?? true
+  }
+}

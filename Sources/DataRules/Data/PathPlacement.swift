@@ -1,0 +1,368 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Chooses the nodes of the paths that services mount, and stores that as claims in the paths' records. Pure.
+///
+/// A path is where the service had it; else where its stack has it, or one above or below it; else with the slot's
+/// other data; else on the one node that has content; else on the machine of the deploy, or the best node that fits.
+/// If several nodes have content, the operator chooses (`PathChoice`).
+struct PathPlacement {
+  /// Slots of a service that are on one node.
+  private struct Claimant {
+    let service: ClusterService
+    /// 0 for all of them.
+    let slot: Int
+
+    var spec: ServiceSpec { service.spec }
+    var firstSlot: Int { max(slot, 1) }
+  }
+
+  let plan: DataPlan
+
+  private var survey: DataSurvey { plan.survey }
+
+  func claimPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
+    var findings: [Finding] = []
+    for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
+    for service in services { try placeBindVolumes(of: service, in: &transaction) }
+    let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
+    for service in users { findings += try reviewClaims(of: service, in: &transaction) }
+    let view = transaction.view
+    let resolver = MountResolver(view)
+    // Those whose node is given go first, so that the others can follow them.
+    func freedom(_ claimant: Claimant) -> Int {
+      if resolver.home(of: claimant.service, slot: claimant.firstSlot) != .anywhere { return 0 }
+      return claimant.spec.task.writtenPaths.contains { !knownNodes(of: $0, for: claimant, in: view).isEmpty } ? 1 : 2
+    }
+    let claimants = users.filter { !$0.spec.task.writtenPaths.isEmpty }.flatMap(Self.claimants)
+    let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
+    for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
+    for service in users { findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction) }
+    var seen: Set<Finding> = []
+    return findings.filter { seen.insert($0).inserted }
+  }
+
+  private static func claimants(of service: ClusterService) -> [Claimant] {
+    if service.spec.sharesPaths { return [Claimant(service: service, slot: 0)] }
+    return (1...max(service.spec.mode.replicas ?? 1, 1)).map { Claimant(service: service, slot: $0) }
+  }
+
+  /// A volume with `o=bind` goes to the node that has its directory.
+  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+    for mount in service.spec.task.namedVolumes {
+      guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
+        let path = volume.hostPath
+      else { continue }
+      // If the slot's other data is on a node without the directory, this makes the conflict show.
+      let home = MountResolver(transaction.view).home(of: service, slot: 1).node
+      if home != nil, survey.state(of: path, on: home) != .missing { continue }
+      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
+      let filled = survey.nodes(where: path, is: .hasContent)
+      let chosen = PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: 0, on: path).first
+      let candidates = filled.filter(isAllowed) + unaskedNodes(in: transaction.view).filter(isAllowed)
+      if chosen == nil, candidates.count > 1 {
+        throw PathChoice(path: path, service: service.spec.name, slot: 0, candidates: Set(candidates)).refusal(survey)
+      }
+      let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
+      volume.nodeID = chosen?.nodeID ?? preferringLocal(found.filter(isAllowed)).first
+      // The volume's record takes the place of the one that only held the choice.
+      if let chosen, chosen.bindings == 0 { try transaction.remove(chosen) }
+      guard volume.nodeID != nil else {
+        let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
+        let isNew = !earlier.contains { $0.source == mount.source }
+        if isNew { try requireDirectory(path, of: volume, for: service.spec, in: transaction.view) }
+        continue
+      }
+      try transaction.put(volume)
+    }
+  }
+
+  /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.
+  private func requireDirectory(
+    _ path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
+  ) throws(WarrenError) {
+    let missing = survey.nodes(where: path, is: .missing)
+    guard let usable = missing.first(where: { spec.allows($0, in: view) }) else { return }
+    let reason: String
+    if let silent = survey.silent.filter({ spec.allows($0, in: view) }).min() {
+      reason = "node \(silent) could not be asked; nothing was changed; start that node"
+    } else if let other = (survey.nodes(where: path, is: .hasContent) + survey.nodes(where: path, is: .empty)).first {
+      reason = "its constraints or relative paths exclude node \(other), which has it; nothing was changed; change them"
+    } else {
+      return
+    }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(spec.name) could run nowhere: node \(usable) lacks \(path) for volume \(volume.name), and \(reason), "
+        + "or create the directory")
+  }
+
+  /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
+  private func followRemovedNodes(of service: ClusterService, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let spec = service.spec
+    let records = PathRecords(transaction.view.volumes)
+    let paths = spec.task.container.mounts.compactMap(\.dataPath).flatMap(records.overlapping)
+    let devices = spec.task.namedVolumes.compactMap { transaction.view.volume(named: $0.source) }
+    var findings: [Finding] = []
+    for id in (paths + devices.filter { $0.hostPath != nil }).map(\.id) {
+      let view = transaction.view
+      guard var record = view.volume(id), let node = record.nodeID, view.node(node) == nil else { continue }
+      if let new = survey.successor(of: record, in: transaction) {
+        findings.append(try PathClaims.relocate(record, to: new, now: plan.now, in: &transaction))
+      } else if !record.hasData, record.origin == nil {
+        try PathClaims.unpin(record.lastUsers.map(\.service), from: node, in: &transaction)
+        record.nodeID = nil
+        if record.isPath { try transaction.remove(record) } else { try transaction.put(record) }
+      }
+    }
+    return findings
+  }
+
+  /// Drops the claims that the service can no longer use.
+  private func reviewClaims(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    var findings: [Finding] = []
+    let name = service.spec.name
+    let paths = Set(service.spec.task.container.mounts.compactMap(\.dataPath))
+    let isSpread = !service.spec.sharesPaths
+    let records = PathRecords(transaction.view.volumes)
+    let claimed = paths.sorted().flatMap { records[$0] }.filter { $0.hasUser(name) }
+    // A constraint that is mistyped in a running service must not start it empty.
+    let pins = transaction.view.service(service.id)?.pins ?? [:]
+    // But to copy the files and change the constraint is how a path is moved. A recorded path is not such a copy.
+    let uncopied = claimed.filter { record in
+      let isUsable = usableNodes(for: Claimant(service: service, slot: 0), record.path, in: transaction.view)
+      let recorded = records.overlapping(record.path).compactMap(\.nodeID)
+      let filled = survey.nodes(where: record.path, is: .hasContent).filter(isUsable)
+      return record.hasData && (filled.isEmpty || filled.contains(where: recorded.contains))
+    }
+    let held = Set(uncopied.compactMap(\.nodeID)).intersection(pins.values)
+    for var record in claimed {
+      let view = transaction.view
+      guard let node = record.nodeID else { continue }
+      if !service.spec.allows(node, in: view) {
+        if held.contains(node) || record.hold == .lost { continue }
+        if record.hasData, service.spec.task.writtenPaths.contains(record.path) {
+          findings.append(record.leftBehind(by: name))
+        }
+        record.removeUser(name)
+        try PathClaims.unpin([name], from: node, in: &transaction)
+      } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
+        record.removeUser(name, slot: 0)
+        record.addUser(ClusterVolume.User(service.spec, slot: 1))
+      }
+      try transaction.put(record)
+    }
+    return findings
+  }
+
+  private func claimWrittenPaths(
+    _ claimant: Claimant, among services: [ClusterService], in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let spec = claimant.spec
+    var findings: [Finding] = []
+    let known = Set(spec.task.writtenPaths.filter { !knownNodes(of: $0, for: claimant, in: transaction.view).isEmpty })
+    for path in Set(spec.task.writtenPaths).sorted(by: {
+      (known.contains($0) ? 0 : 1, $0) < (known.contains($1) ? 0 : 1, $1)
+    }) {
+      let view = transaction.view
+      let own = PathRecords(view.volumes).claims(of: spec.name, slot: claimant.firstSlot, on: path)
+      // A global service of that name has had one on each node.
+      try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
+      guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
+        findings += excludedFiles(in: path, of: spec, in: view)
+        continue
+      }
+      let record = try PathClaims.claim(
+        path, on: node, for: ClusterVolume.User(spec, slot: claimant.slot), survey, in: &transaction)
+      for var other in own.dropFirst() {
+        other.removeUser(spec.name, slot: 0)
+        try transaction.put(other)
+      }
+      if own.count != 1 { findings += unusedData(besides: record, of: claimant, in: transaction) }
+    }
+    return findings
+  }
+
+  /// After a restore, the files on a node that the service may not use can be its own.
+  private func excludedFiles(in path: String, of spec: ServiceSpec, in view: StoreView) -> [Finding] {
+    guard view.cluster?.restoration != nil else { return [] }
+    let nodes = survey.nodes(where: path, is: .hasContent).filter { !spec.allows($0, in: view) }
+    return nodes.prefix(5).map { ClusterVolume(id: "", path: path, on: $0).leftBehind(by: spec.name) }
+  }
+
+  /// - Returns: nil leaves it to the scheduler.
+  private func node(
+    of path: String, for claimant: Claimant, among services: [ClusterService], in view: StoreView
+  ) throws -> NodeID? {
+    let resolver = MountResolver(view)
+    var service = view.service(claimant.service.id) ?? claimant.service
+    let pin = service.pins[claimant.firstSlot]
+    if !service.spec.task.pin { service.pins = [:] }
+    let home = resolver.home(of: service, slot: claimant.firstSlot).node
+    let ofStack = recordedNodes(of: path, for: claimant, in: view) { record in
+      record.lastUsers.contains { user in
+        user.stack == service.spec.stack || services.contains { $0.spec.name == user.service }
+      }
+    }
+    // A volume that all slots use holds them together, also before it has a node.
+    let common = Set(service.volumeNames(ofSlot: 1)).intersection(service.volumeNames(ofSlot: 2))
+    if claimant.slot > 1, common.contains(where: { view.volume(named: $0)?.options.isShared != true }) {
+      return home ?? resolver.home(of: service, slot: 1).node
+    }
+    // Further slots were asked to spread, so they only take what a slot has had.
+    if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
+    if let first = ofStack.first { return ofStack.first { $0 == home ?? pin } ?? first }
+    if let home { return home }
+    if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
+    if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
+    // Without records, because the claims of this deploy are not all made yet.
+    let group = DataGraph(services: services, records: [], nodes: []).sameNode(slot: (service.id, 1))
+    let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
+    if let tied = companions.lazy.compactMap({ resolver.home(of: $0, slot: 1).node }).first(where: {
+      service.spec.allows($0, in: view) && !plan.abandoned.contains($0)
+    }) {
+      return tied
+    }
+    let running = companions.flatMap { view.tasks(ofService: $0.id) }.filter { $0.desiredState == .running }
+    let owner = running.first { $0.serviceName.lowercased() == service.spec.task.networkOf.lowercased() }
+    let liked = [owner?.nodeID] + companions.map { resolver.anonymousNode(of: $0, slot: 1) }
+    let prepared = preferringLocal(survey.nodes(where: path, is: .empty))
+    return fittingNode(for: service, with: companions, liked: liked.compactMap(\.self) + prepared, in: view)
+  }
+
+  private func fittingNode(
+    for service: ClusterService, with companions: [ClusterService], liked: [NodeID], in view: StoreView
+  ) -> NodeID? {
+    // The first deploy of a cluster turns its network on only afterwards.
+    var scratch = StoreTransaction(base: view)
+    _ = try? AddressRules.admitNodesToNetwork(in: &scratch)
+    func fitting(_ service: ClusterService) -> [NodeID] {
+      Scheduler.nodes(fitting: service, beside: view.tasks, nodes: scratch.view.nodes, now: plan.now)
+    }
+    let own = fitting(service).filter { !plan.abandoned.contains($0) }
+    let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
+    let nodes = forAll.isEmpty ? own : forAll
+    // A service that may run on one node only waits for that, whatever it is pinned to from an earlier template.
+    let allowed = view.nodes.filter { $0.roles.contains(.worker) && service.spec.allows($0.id, in: view) }.map(\.id)
+    let isBound =
+      allowed.count == 1
+      && service.spec.task.placement.constraints.contains(RelativePaths.constraint + allowed[0].rawValue)
+    return liked.first(where: nodes.contains) ?? preferringLocal(nodes).first ?? (isBound ? allowed.first : nil)
+  }
+
+  /// - Returns: nil when no node has the path.
+  private func evidentNode(of path: String, for claimant: Claimant, in view: StoreView) throws -> NodeID? {
+    let known = knownNodes(of: path, for: claimant, in: view)
+    let filled = known.filter { ![.missing, .empty].contains(survey.state(of: path, on: $0)) }
+    if view.cluster?.restoration != nil {
+      let isUsable = usableNodes(for: claimant, path, in: view)
+      let unasked = unaskedNodes(in: view).filter(isUsable)
+      let answering = known.isEmpty && !unasked.isEmpty ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
+      try requireOne(of: answering + unasked, path, for: claimant)
+    } else if claimant.slot == 0 || claimant.service.dataSlots.count == 1 {
+      // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
+      let recorded = PathRecords(view.volumes).overlapping(path).compactMap(\.nodeID).filter(filled.contains)
+      try requireOne(of: recorded.isEmpty ? filled : known.prefix(1) + recorded, path, for: claimant)
+    }
+    return known.first
+  }
+
+  /// A restored store does not know all data, so a node that does not answer may have any path.
+  private func unaskedNodes(in view: StoreView) -> Set<NodeID> { view.cluster?.restoration == nil ? [] : survey.silent }
+
+  /// A mount that does not create its source is expected on every node, so any of them will do for that.
+  private func requireOne(of nodes: [NodeID], _ path: String, for claimant: Claimant) throws {
+    let pins = claimant.spec.task.container.mounts.contains { $0.dataPath == path && $0.createsSource }
+    guard pins, Set(nodes).count > 1 else { return }
+    throw PathChoice(path: path, service: claimant.spec.name, slot: claimant.slot, candidates: Set(nodes)).refusal(
+      survey)
+  }
+
+  /// Where any service has had the path, or a node has content in it.
+  private func knownNodes(of path: String, for claimant: Claimant, in view: StoreView) -> [NodeID] {
+    let recorded = recordedNodes(of: path, for: claimant, in: view) {
+      // Without users it was released, which counts while its node is lost.
+      let isReleased = $0.lastUsers.isEmpty && $0.nodeID.map(view.isLost) == true
+      return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
+    }
+    let records = PathRecords(view.volumes)
+    let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))
+    let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
+    // A record of a directory above it says little, if another node has the path itself.
+    let likely = recorded.filter {
+      survey.state(of: path, on: $0) != .missing || records[path].map(\.nodeID).contains($0)
+    }
+    return likely + noted + preferringLocal(filled) + recorded
+  }
+
+  /// Those with this very path first, then those of the same slot, and of them the one that was used last.
+  /// A global service has the path on every node, so its use does not count.
+  private func recordedNodes(
+    of path: String, for claimant: Claimant, in view: StoreView, where counts: (ClusterVolume) -> Bool
+  ) -> [NodeID] {
+    func rank(_ record: ClusterVolume) -> (Int, Int, Timestamp, NodeID) {
+      let users = record.lastUsers.filter {
+        $0.stack == claimant.spec.stack ?? "" && view.service(named: $0.service)?.spec.mode != .global
+      }
+      let isOfSlot = users.contains { $0.slot == claimant.firstSlot || $0.slot == 0 && claimant.slot <= 1 }
+      return (record.path == path ? 1 : 0, isOfSlot ? 1 : 0, record.usedAt ?? .epoch, record.nodeID ?? "")
+    }
+    let records = PathRecords(view.volumes).overlapping(path).filter(counts).sorted { rank($0) > rank($1) }
+    return records.compactMap(\.nodeID).filter(usableNodes(for: claimant, path, in: view))
+  }
+
+  /// Without those on which another slot of the service has the path.
+  private func usableNodes(for claimant: Claimant, _ path: String, in view: StoreView) -> (NodeID) -> Bool {
+    let taken = Set(PathRecords(view.volumes)[path].filter { $0.hasUser(claimant.spec.name) }.compactMap(\.nodeID))
+    return { claimant.spec.allows($0, in: view) && !taken.contains($0) && !plan.abandoned.contains($0) }
+  }
+
+  /// What other nodes have, or may have, in a path that was just placed.
+  private func unusedData(besides record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction)
+    -> [Finding]
+  {
+    let view = transaction.view
+    let spec = claimant.spec
+    // The claims that this deploy has dropped are still in the base.
+    let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(record.path) }
+    let excluded = records.filter { other in
+      other.hasData && other.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
+        && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
+    }
+    let findings = excluded.map { $0.leftBehind(by: spec.name) }
+    let wasRestored = view.cluster?.restoration != nil
+    let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
+    var others: [NodeID] = wasRestored || claimant.slot <= 1 && !record.hasData ? survey.silent.sorted() : []
+    if wasRestored || isAlone && record.bindings == 0 { others += survey.nodes(where: record.path, is: .hasContent) }
+    others.removeAll {
+      $0 == record.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
+    }
+    return findings
+      + others.prefix(5).map { node in
+        let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
+        let advice = "if the data is there, run: warren volume release \(record.id)"
+        let text = "\(spec.name) gets \(record.placeText), but node \(node) \(state); \(advice)"
+        return ClusterVolume(id: "", path: record.path, on: node).finding(.dataLeftBehind, text)
+      }
+  }
+
+  private func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {
+    nodes.filter { $0 == plan.localNode } + nodes.filter { $0 != plan.localNode }
+  }
+}
+
+extension VolumeHome {
+  var node: NodeID? { if case .node(let node, _) = self { node } else { nil } }
+}
+
+extension ClusterVolume {
+  fileprivate func leftBehind(by service: String) -> Finding {
+    let advice = "to get it back, mount it on that node again"
+    return finding(.dataLeftBehind, "\(placeText) is left behind; \(service) may not run there; \(advice)")
+  }
+}

@@ -1,0 +1,281 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+
+/// Resolves the relative paths of a Compose file to their records, whichever checkout or machine it is deployed from.
+/// Pure.
+///
+/// A path without a record becomes the client's own directory if the client runs on a node, and else a volume to which
+/// the client sends its files.
+package struct RelativePaths {
+  private typealias Use = RelativePathLookup.Use
+
+  package static let constraint = "node.id=="
+  /// On the record of a copy that holds one file, since a later checkout may lack it.
+  package static let fileLabel = "io.warren.path.file"
+  /// On the record of a directory that another one has replaced: the relative path that it was.
+  package static let formerLabel = "io.warren.path.former"
+  /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
+  static let nestsLabel = "io.warren.path.nests"
+  /// On the record of a directory on a node that a failover has made a volume. The client sends it no local changes.
+  static let promotedLabel = "io.warren.path.promoted"
+
+  let plan: DataPlan
+  package private(set) var resolved: [ResolvedPath] = []
+  package private(set) var findings: [Finding] = []
+  private var uses: [Use] = []
+  private var lookup: RelativePathLookup { RelativePathLookup(uses: uses, localNode: plan.localNode) }
+
+  package init(plan: DataPlan) { self.plan = plan }
+
+  /// Rewrites the services' relative mounts.
+  /// - Parameter mounts: in the order of the specs.
+  package mutating func resolve(
+    _ specs: inout [ServiceSpec], mounts: [[RelativeMount]], in transaction: inout StoreTransaction
+  )
+    throws
+  {
+    uses = specs.enumerated().flatMap { index, spec in
+      mounts[index].compactMap { mount in
+        spec.task.container.mount(at: mount.target).map {
+          Use(service: index, spec: spec, mount: mount, source: $0.source.normalisedPath)
+        }
+      }
+    }
+    // A directory before what is in it, which then shares its record.
+    uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
+    // Those with a record come first, because a new one has to be where its service already is.
+    let view = transaction.view
+    let known = uses.filter { lookup.find(for: $0, in: view) != nil }
+    for use in known + uses.filter({ lookup.find(for: $0, in: view) == nil }) {
+      if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
+        // It is not among the resolved paths, because the client must send no files into another project's data.
+        rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
+        continue
+      }
+      let spec = specs[use.service]
+      let (record, subpath) = try record(for: use, of: spec, in: &transaction)
+      resolved += rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
+      for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
+        let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"
+        let text = "\(use.text) does not show the data of \(other.origin?.project ?? ""), which is \(other.placeText)"
+        findings.append(other.finding(.dataLeftBehind, "\(text); \(advice)"))
+      }
+      if record.labels[Self.nestsLabel] != nil { nest(in: use, of: &specs[use.service], transaction.view) }
+    }
+  }
+
+  private mutating func record(
+    for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction
+  ) throws -> (record: ClusterVolume, subpath: String) {
+    guard case (var record, let subpath)? = lookup.find(for: use, in: transaction.view) else {
+      return (try create(for: use, of: spec, in: &transaction), "")
+    }
+    if isReplaced(record, subpath: subpath, by: use, in: transaction.view) {
+      if record.isPath, record.hasData, !use.mount.usesLocal {
+        let start = use.mount.hasContent ? "is now" : "starts empty in"
+        let advice = "if its disk is not mounted, mount it and deploy from there with --use-local \(use.origin.path)"
+        let text = "\(record.placeText) had data and is missing; \(use.text) \(start) \(use.source); \(advice)"
+        findings.append(record.finding(.dataMissing, text))
+        // So it is not reported as left behind, too.
+        record.hasData = false
+      }
+      try retire(record, in: &transaction)
+      // The client has sent its files under another name, because the directory's record still had this one.
+      let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
+      if let copy { return (copy, "") }
+      return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
+    }
+    if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
+      findings.append(try PathClaims.relocate(record, to: node, now: plan.now, in: &transaction))
+      record.nodeID = node
+    }
+    if subpath.isEmpty, record.origin != use.origin {
+      record.origin = use.origin
+      if record.isPath, transaction.view.volume(named: use.origin.name) == nil { record.name = use.origin.name }
+    }
+    if !record.isPath, subpath.isEmpty {
+      record.labels[Self.fileLabel] = holdsFile(record, for: use, in: transaction.view) ? "true" : nil
+    }
+    try transaction.put(record)
+    return (record, subpath)
+  }
+
+  /// Whether a copy is mounted as one file. It changes its form only if it is empty, or the user asks for that.
+  private mutating func holdsFile(_ record: ClusterVolume, for use: Use, in view: StoreView) -> Bool {
+    let deployed = view.service(named: use.spec.name)?.spec.task.container.mount(at: use.mount.target)
+    // 0.2.0 set no label.
+    let isMountedAsFile = deployed?.source == record.name && deployed?.subpath == use.fileName
+    let isFile = record.labels[Self.fileLabel] != nil || isMountedAsFile && record.name == use.origin.name
+    guard use.mount.hasContent, use.mount.isFile != isFile else { return isFile }
+    if use.mount.usesLocal || !record.hasData || plan.survey.copy(of: record)?.isEmpty == true { return !isFile }
+    let forms = isFile ? "a directory here, but a file" : "a file here, but a directory"
+    let advice = "to use this one, deploy with --use-local \(use.origin.path)"
+    findings.append(record.finding(.dataLeftBehind, "\(use.text) is \(forms) in volume \(record.name); \(advice)"))
+    return isFile
+  }
+
+  /// Shows the service the data of the paths inside its own, which have volumes of their own.
+  private mutating func nest(in use: Use, of spec: inout ServiceSpec, _ view: StoreView) {
+    let isReadOnly = spec.task.container.mount(at: use.mount.target)?.readOnly == true
+    for (record, below) in lookup.copies(inside: use, in: view) {
+      let target = "\(use.mount.target)/\(below)"
+      guard spec.task.container.mount(at: target) == nil else { continue }
+      guard record.labels[Self.fileLabel] == nil else {
+        let advice = "mount \(record.origin?.path ?? below) at \(target) too"
+        let text = "\(use.text) does not show the cluster's \(below), which is in volume \(record.name); \(advice)"
+        findings.append(record.finding(.dataLeftBehind, text))
+        continue
+      }
+      var mount = Mount(kind: .volume, source: record.name, target: target, readOnly: isReadOnly)
+      mount.noCopy = true
+      spec.task.container.mounts.append(mount)
+    }
+  }
+
+  private func isReplaced(_ record: ClusterVolume, subpath: String, by use: Use, in view: StoreView) -> Bool {
+    guard subpath.isEmpty else { return false }
+    guard record.isPath else {
+      let isUnused = !record.hasData && record.bindings == 0 && plan.survey.copy(of: record) == nil
+      return isUnused && plan.localNode != nil && view.volume(record.id)?.meta.version != 0
+        && view.volumeUsers()[record.id] == nil
+    }
+    if record.nodeID == plan.localNode, record.path == use.source { return false }
+    // The checkout has been moved with the data in it, or has been replaced by this one.
+    let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
+    return use.mount.usesLocal || isMoved && record.hold == nil
+  }
+
+  /// The directory stays known as an absolute path, which the plan then reports as left behind.
+  private mutating func retire(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    guard record.isPath, let node = record.nodeID else { return try transaction.remove(record) }
+    let users = record.lastUsers.map(\.service)
+    // The plan knows only what a service has a claim on.
+    if users.isEmpty, record.hasData {
+      let text = "\(record.placeText) is left behind; to get it back, mount it on that node again"
+      findings.append(record.finding(.dataLeftBehind, text))
+    }
+    try PathClaims.unpin(users, from: node, in: &transaction)
+    let twins = PathRecords(transaction.view.volumes)[record.path].filter { $0.nodeID == node && $0.id != record.id }
+    guard twins.isEmpty else { return try transaction.remove(record) }
+    var record = record
+    record.name = record.path
+    record.labels[Self.formerLabel] = record.origin?.path
+    record.origin = nil
+    try transaction.put(record)
+  }
+
+  /// - Parameter isFresh: nothing that the nodes remember is taken.
+  private mutating func create(
+    for use: Use, of spec: ServiceSpec, in transaction: inout StoreTransaction, isFresh: Bool = false
+  ) throws -> ClusterVolume {
+    let view = transaction.view
+    var record = ClusterVolume(id: .random(), name: use.origin.name)
+    let stray = isFresh ? nil : plan.survey.strays(in: view) { $0.name == record.name }.first
+    let inner = lookup.copies(inside: use, in: view)
+    if let stray, !stray.copy.path.isEmpty {
+      record = directory(stray.copy.path, on: stray.node, in: view)
+      record.hasData = true
+      findings.append(
+        record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
+    } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
+      record = directory(path, on: node, in: view)
+    } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
+      record = directory(use.source, on: node, in: view)
+      record.hasData = record.hasData || use.mount.hasContent
+    } else {
+      record.labels[ServiceSpec.stackLabel] = spec.stack
+      if use.mount.isFile { record.labels[Self.fileLabel] = "true" }
+      if !inner.isEmpty { record.labels[Self.nestsLabel] = "true" }
+      // The client sends the first copy to this node, so it has to be that of the inner ones.
+      record.nodeID = inner.lazy.compactMap(\.record.nodeID).first
+      if let stray {
+        record.nodeID = stray.node
+        record.dataID = stray.copy.dataID
+        record.usedAt = stray.copy.usedAt
+        record.labels[Self.promotedLabel] = stray.copy.labels[Self.promotedLabel]
+        record.hasData = true
+        findings.append(record.finding(.dataFound, "node \(stray.node) has the data of \(use.text); it is used"))
+      }
+    }
+    record.name = use.origin.name
+    record.origin = use.origin
+    try record.validate()
+    try transaction.put(record)
+    let created = ObjectName(.volume, record.name)
+    if !record.isPath, stray == nil { findings.append(Finding(.created, created)) }
+    return record
+  }
+
+  /// The record that the path has as an absolute one, or a new one.
+  private func directory(_ path: String, on node: NodeID, in view: StoreView) -> ClusterVolume {
+    PathRecords(view.volumes)[path].first { $0.nodeID == node && $0.name == path }
+      ?? ClusterVolume(id: .random(), path: path, on: node)
+  }
+
+  private func canRun(_ spec: ServiceSpec, on node: NodeID, in view: StoreView) -> Bool {
+    let homes = spec.task.namedVolumes.compactMap { view.volume(named: $0.source)?.nodeID }
+    let relative = Set(uses.filter { $0.spec.name == spec.name }.map(\.mount.target))
+    let absolute = spec.task.container.mounts.filter { !relative.contains($0.target) }.compactMap(\.dataPath)
+    let records = PathRecords(view.volumes)
+    let hasItsPaths = absolute.allSatisfy { path in
+      let own = records.overlapping(path).filter { record in
+        record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack }
+      }
+      return own.isEmpty || own.contains { $0.nodeID == node }
+    }
+    return spec.allows(node, in: view) && homes.allSatisfy { $0 == node } && hasItsPaths
+  }
+
+  @discardableResult
+  private mutating func rewrite(_ use: Use, as record: ClusterVolume, subpath: String, in spec: inout ServiceSpec)
+    -> [ResolvedPath]
+  {
+    guard let index = spec.task.container.mounts.firstIndex(where: { $0.target == use.mount.target }) else { return [] }
+    var mount = spec.task.container.mounts[index]
+    var subpath = subpath
+    if let node = record.nodeID, record.isPath {
+      mount.source = subpath.isEmpty ? record.path : "\(record.path)/\(subpath)"
+      let constraint = Self.constraint + node.rawValue
+      if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
+      let place = "\(use.text) is \(mount.source) on node \(node), so the service runs there"
+      if use.mount.hasContent, node != plan.localNode || mount.source != use.source {
+        let advice = "the files in \(use.source) are not used; to use them instead, deploy with --use-local"
+        findings.append(record.finding(.dataLeftBehind, "\(place); \(advice) \(record.origin?.path ?? "PATH")"))
+      } else {
+        let state = record.hasData ? "its data is kept" : "it is new"
+        findings.append(record.finding(record.hasData ? .dataKept : .dataNew, "\(place); \(state)"))
+      }
+    } else {
+      if subpath.isEmpty, record.labels[Self.fileLabel] != nil { subpath = use.fileName }
+      mount = Mount(kind: .volume, source: record.name, target: mount.target, readOnly: mount.readOnly)
+      mount.noCopy = true
+      mount.subpath = subpath
+      findings += findings(aboutCopy: record, of: use)
+    }
+    spec.task.container.mounts[index] = mount
+    return [ResolvedPath(service: spec.name, target: mount.target, record: record.id, subpath: subpath)]
+  }
+
+  private func findings(aboutCopy record: ClusterVolume, of use: Use) -> [Finding] {
+    var text = "\(use.text) is the \(record.placeText), "
+    text += record.hasData ? "with its data" : use.mount.hasContent ? "which starts with a copy of it" : "which is new"
+    var findings = [record.finding(record.hasData ? .dataKept : .dataNew, text)]
+    if record.labels[Self.promotedLabel] != nil, use.mount.hasContent, !use.mount.usesLocal {
+      let unused = "\(use.text) has failed over, so the files in \(use.source) are not used, and may be outdated"
+      findings.append(record.finding(.dataKept, unused))
+    }
+    let isInTrash = plan.survey.nodes.values.flatMap(\.copies).contains {
+      $0.name == record.name && $0.deletedAt != nil
+    }
+    if isInTrash, !record.hasData {
+      let advice = "to use that: warren volume undelete \(record.name) --replace"
+      findings.append(record.finding(.dataLeftBehind, "earlier data of \(use.text) is in the trash; \(advice)"))
+    }
+    if use.spec.mode == .global, use.mount.hasContent {
+      let text = "\(use.text) is sent to one node only, and on the others the global service gets an empty directory"
+      findings.append(record.finding(.dataMissing, "\(text); mount a small one :ro, which every node gets"))
+    }
+    return findings
+  }
+}

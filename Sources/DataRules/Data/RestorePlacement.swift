@@ -1,0 +1,73 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+package import Orchestration
+
+/// Chooses the node for data that was on one node. Pure.
+package struct RestorePlacement {
+  let request: RestoreRequest
+  let graph: DataGraph
+  let view: StoreView
+
+  package init(request: RestoreRequest, graph: DataGraph, view: StoreView) {
+    self.request = request
+    self.graph = graph
+    self.view = view
+  }
+
+  /// Its own node if that is up; else that of its services' other data; else `home`; else the emptiest that fits.
+  package func node(for records: [ClusterVolume], from home: NodeID?, confirmed: NodeID? = nil) throws(WarrenError)
+    -> NodeID
+  {
+    let tied = graph.sameNode(as: records).records
+    let given = confirmed ?? request.node ?? (records + tied).compactMap(\.nodeID).first(where: view.isReady)
+    let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id).sorted()
+    let candidates = given.map { [$0] } ?? workers
+    let fitting = candidates.filter { obstacle(on: $0, to: records, with: tied) == nil }
+    if let node = fitting.first(where: { $0 == home }) ?? view.emptiestNode(where: { fitting.contains($0.id) }) {
+      return node
+    }
+    let reasons = candidates.prefix(5).compactMap { obstacle(on: $0, to: records, with: tied) }
+    throw WarrenError(
+      .failedPrecondition,
+      "no node can take \(records.map(\.name).joined(separator: ", ")); "
+        + (reasons.isEmpty ? "the cluster has no worker" : reasons.joined(separator: "; "))
+        + "; change that or add a node, then try again")
+  }
+
+  /// The data of the same services that does not come along to this node.
+  /// - Throws: when its node is up, so that the restore would split a service that can run.
+  package func stranded(by records: [ClusterVolume], on node: NodeID) throws(WarrenError) -> [ClusterVolume] {
+    let left = Set(records.compactMap(\.nodeID)).subtracting([node])
+    let others = graph.sameNode(as: records).records.filter { other in
+      other.nodeID.map(left.contains) == true && !records.contains { $0.id == other.id || other.isInside($0) }
+    }
+    guard let live = others.first(where: { view.isReady($0.nodeID) && $0.hold == nil }) else { return others }
+    throw WarrenError(
+      .failedPrecondition,
+      "the data cannot be restored on node \(node), because its service also needs \(live.placeText); "
+        + "leave --node out, and use 'warren volume move' afterwards")
+  }
+
+  private func obstacle(on id: NodeID, to records: [ClusterVolume], with tied: [ClusterVolume]) -> String? {
+    guard let node = view.node(id) else { return "node \(id) has been removed" }
+    if node.description.featureLevel < .safeguards { return "node \(id) has a version of Warren without backups" }
+    let arriving = records.filter { $0.nodeID != id }
+    if arriving.isEmpty, view.isReady(id) { return nil }
+    if let obstacle = node.obstacleToVolumes { return obstacle }
+    // A deploy has added these for the relative paths, and they follow the data.
+    let own = tied.filter { $0.kind == .relativePath }.map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
+    for spec in graph.services(using: tied).map(\.spec) {
+      if spec.mode == .global, let other = arriving.compactMap(\.nodeID).first {
+        return "the global service \(spec.name) mounts it only on node \(other) (--as NEW gives a copy)"
+      }
+      let broken = spec.task.placement.constraints.first {
+        !own.contains($0) && (try? Constraint(parsing: $0).matches(node)) != true
+      }
+      if let broken { return "\(spec.name) may not run on node \(id) (\(broken))" }
+    }
+    let taken = view.volumes.filter { $0.nodeID == id }.compactMap(\.hostPath)
+    let path = arriving.compactMap(\.hostPath).first { taken.contains(where: $0.overlaps) }
+    return path.map { "node \(id) has other data in \($0)" }
+  }
+}

@@ -1,0 +1,74 @@
+package import ClusterModel
+import ClusterStore
+package import ManagerCore
+
+/// Copies a group's data from node to node for a move or a switchover, and makes it volumes there.
+package struct DirectCopy {
+  let context: OperationContext
+  let id: OperationID
+  package let group: StandbyGroup
+  package let target: NodeID
+
+  package init(context: OperationContext, id: OperationID, group: StandbyGroup, target: NodeID) {
+    self.context = context
+    self.id = id
+    self.group = group
+    self.target = target
+  }
+
+  /// While the services run.
+  package func sendMost() async throws {
+    try await sync(isFinal: false)
+    // A job that has started meanwhile would make the lock fail, and waste the copy.
+    let store = context.store
+    while store.view.isReady(group.primary),
+      let run = VolumeLocks.run(using: store.view.volumes(of: group), in: store.view)
+    {
+      context.activity.report(CopyProgress("waiting for a run of \(run.serviceName)"), of: id)
+      try await context.clock.sleep(for: .seconds(1))
+    }
+    context.activity.report(nil, of: id)
+  }
+
+  /// Once the volumes are locked. The node itself waits for their writers to stop.
+  package func sendRest() async throws { try await sync(isFinal: true) }
+
+  /// Uses up the replica.
+  /// - Parameter copies: in the order of the volumes.
+  package func promote(_ volumes: [ClusterVolume], to copies: [DataLocation]) async throws -> [PromotedData] {
+    // The node keeps the labels, which tell a restored cluster how a path is mounted.
+    let known = volumes.contains(where: \.isPath) ? try await context.readReplica(of: group)?.replica : nil
+    var records: [String: VolumeCopy] = [:]
+    for (volume, copy) in zip(volumes, copies) {
+      records[volume.dataID] = PromotedData(volume, at: copy, of: known).copy
+    }
+    let promotion = ReplicaPromotion(group: group.id.rawValue, epoch: group.epoch, volumes: records)
+    let replica = try await context.nodes.replicas(on: target).promoteReplica(promotion)
+    return zip(volumes, copies).map { PromotedData($0, at: $1, of: replica) }
+  }
+
+  private func sync(isFinal: Bool) async throws {
+    let names = context.store.view.volumes(of: group).map(\.name).abridgedList
+    let step = isFinal ? "copying the last changes of \(names)" : "copying \(names)"
+    context.activity.report(CopyProgress(step), of: id)
+    defer { context.activity.report(nil, of: id) }
+    let sync = ReplicaSync(group: group.id.rawValue, generation: group.generation, isFinal: isFinal)
+    try await withCancellation(when: { await lossOfTarget() }) {
+      try await context.nodes.replicas(on: group.primary).syncReplica(sync) {
+        context.activity.report(CopyProgress(step, done: $0, of: $1), of: id)
+      }
+    }
+  }
+
+  /// The services must not stay stopped until the connection between the nodes times out.
+  private func lossOfTarget() async -> any Error {
+    _ = await context.store.until([.node]) { !$0.isReady(target) }
+    return WarrenError(.unavailable, "the connection to node \(target) was lost")
+  }
+}
+
+extension OperationContext {
+  package func readReplica(of group: StandbyGroup) async throws -> ReplicaReading? {
+    try await nodes.readReplica(of: group, now: store.now())
+  }
+}

@@ -1,0 +1,37 @@
+package import ClusterModel
+import ManagerCore
+
+/// What the standby's node has just said about its replica.
+package struct ReplicaReading: Sendable {
+  package let replica: Replica
+  /// The replica has all writes up to this time, by the leader's clock.
+  package let dataTime: Timestamp
+
+  /// - Parameter askedAt: before the question was sent, so that a slow answer makes the replica older, not younger.
+  init(_ replica: Replica, askedAt: Timestamp) {
+    self.replica = replica
+    dataTime = askedAt + replica.age(now: askedAt) * -1
+  }
+
+  /// Whether the group's primary stops writing when its lease ends.
+  package func isFenced(in group: StandbyGroup) -> Bool { replica.isFenced && replica.generation == group.generation }
+}
+
+extension VolumeCopier {
+  /// Nil when the standby's node has no whole copy.
+  /// - Throws: `unavailable` when it does not answer.
+  package func readReplica(of group: StandbyGroup, now: Timestamp) async throws -> ReplicaReading? {
+    guard let node = group.standbyNode else { return nil }
+    do {
+      let statuses = try await withDeadline(.seconds(5)) { try await replicas(on: node).listReplicas() }
+      return statuses.first { $0.group == group.id.rawValue }?.replica.map { ReplicaReading($0, askedAt: now) }
+    } catch is DeadlineExceeded {
+      throw WarrenError(.unavailable, "node \(node), which has the standby, did not answer; try again")
+    }
+  }
+
+  func replicas(on node: NodeID) throws(WarrenError) -> any ReplicaOperations {
+    if let replicas = try? operations(on: node, for: "").replicas { return replicas }
+    throw WarrenError(.unavailable, "node \(node) cannot be reached; try again")
+  }
+}

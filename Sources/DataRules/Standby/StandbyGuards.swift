@@ -1,0 +1,83 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+extension StoreView {
+  /// The group that keeps this volume's standby; never the temporary one of a move.
+  package func standbyGroup(of volume: VolumeID) -> StandbyGroup? {
+    standbyGroups.first { $0.move == nil && $0.members[volume] != nil }
+  }
+
+  package func outermost(_ record: ClusterVolume) -> ClusterVolume { PathRecords(volumes).outermost(record) }
+
+  /// Sorted by id.
+  package func volumes(of group: StandbyGroup) -> [ClusterVolume] { group.volumeIDs.compactMap(volume) }
+
+  package var usesStandbys: Bool {
+    !standbyGroups.isEmpty || volumes.contains { $0.standby != nil || $0.declaredStandby != nil }
+      || services.contains { !$0.spec.standbys.isEmpty }
+  }
+
+  /// Whether the primary's data is out of reach, so that the standby may be the only copy.
+  func isStranded(_ group: StandbyGroup) -> Bool {
+    !isReady(group.primary) || volumes(of: group).contains { $0.hold == .lost }
+  }
+
+  /// Takes the place of advice to give data up. Nil without a standby.
+  package func failoverAdvice(for record: ClusterVolume) -> String? {
+    let member = outermost(record)
+    guard standbyGroup(of: member.id)?.standbyNode != nil else { return nil }
+    return "to use its standby, run: warren volume failover \(member.name)"
+  }
+}
+
+/// Keeps commands from giving up the last copy of data.
+package enum StandbyGuards {
+  /// - Throws: `failedPrecondition` while its standby may be all that is left of the volume.
+  static func requireNoLastCopy(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
+    guard let group = view.standbyGroup(of: volume.id), let standby = group.standbyNode, view.isStranded(group) else {
+      return
+    }
+    guard view.node(standby) != nil else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the standby on node \(standby) may be the only copy of volume \(volume.name); nothing was changed; "
+        + "use it with 'warren volume failover \(volume.name)', "
+        + "or give it up with 'warren volume update \(volume.name) --no-standby --force'")
+  }
+
+  /// For data that its node has lost. Nil without a standby.
+  static func lossAdvice(for record: ClusterVolume, in view: StoreView) -> String? {
+    let member = view.outermost(record)
+    guard let group = view.standbyGroup(of: member.id), let standby = group.standbyNode.flatMap(view.node) else {
+      return nil
+    }
+    return "to use its standby on node \(standby.id), stop Warren on \(group.primary) and run "
+      + "'warren volume failover \(member.name)'; to give that up: warren volume update \(member.name) --no-standby"
+  }
+
+  /// - Throws: `failedPrecondition` for any volume with a standby, because a node that is up may have lost the data.
+  package static func requireNoStandby(toRelease volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
+    try requireNoLastCopy(of: volume, in: view)
+    guard let advice = lossAdvice(for: volume, in: view) else { return }
+    throw WarrenError(.failedPrecondition, "volume \(volume.name) was not released; \(advice)")
+  }
+
+  /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless that is forced.
+  package static func standbyNotes(forRemovalOf node: NodeID, force: Bool, in view: StoreView) throws(WarrenError)
+    -> [String]
+  {
+    let groups = view.standbyGroups.filter { $0.move == nil && $0.standbyNode != nil }
+    let copied = groups.filter { $0.standbyNode == node }.flatMap(view.volumes(of:))
+    for volume in copied where !force { try requireNoLastCopy(of: volume, in: view) }
+    let own = groups.filter { $0.primary == node }.flatMap(view.volumes(of:)).map(\.name)
+    let way = "by themselves with 'auto', or else with 'warren volume failover'; \(StandbyPolicy.lossWarning)"
+    var notes = own.isEmpty ? [] : ["but \(own.abridgedList) can fail over, \(way)"]
+    if !copied.isEmpty {
+      notes.append("these have no standby until another node has a copy: \(copied.map(\.name).abridgedList)")
+    }
+    return notes
+  }
+}

@@ -1,0 +1,205 @@
+package import ClusterModel
+package import ClusterStore
+package import Orchestration
+
+/// Where tied data may have its standby, and what would keep it from failing over. Pure.
+package struct StandbyPlacement {
+  /// Sorted by name. Some may have no data yet.
+  package let records: [ClusterVolume]
+  package let users: [DataGraph.User]
+  /// Each once.
+  package let services: [ClusterService]
+  private let view: StoreView
+
+  private let graph: DataGraph
+
+  /// - Parameter graph: that of the view, if the caller has it.
+  package init(_ start: [ClusterVolume], user: DataGraph.User? = nil, graph: DataGraph? = nil, in view: StoreView) {
+    self.view = view
+    let graph = graph ?? DataGraph(view)
+    self.graph = graph
+    let node = start.lazy.compactMap(\.nodeID).first
+    let movable = start.filter { $0.obstacleToStandby == nil }
+    let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
+    var seen: Set<ServiceID> = []
+    records = group.records.filter {
+      $0.obstacleToStandby == nil && graph.outermost($0).id == $0.id && (node == nil || $0.nodeID ?? node == node)
+    }
+    users = group.users
+    services = group.users.map(\.service).filter { seen.insert($0.id).inserted }
+  }
+
+  /// Nil until the data is first used.
+  package var primary: NodeID? { records.lazy.compactMap(\.nodeID).first }
+  /// What the user asked for.
+  package var policy: StandbyPolicy? { StandbyPolicy.strictest(of: records.compactMap(\.standby)) }
+  private var workers: [ClusterNode] { view.nodes.filter { $0.roles.contains(.worker) }.sorted { $0.id < $1.id } }
+
+  /// Why the node cannot take the data and its services now.
+  package func obstacle(on id: NodeID) -> String? { lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes }
+
+  /// The same, but a node that is down or draining is expected back.
+  func lastingObstacle(on id: NodeID) -> String? {
+    guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
+    if id == primary { return "node \(id) has the data itself" }
+    if let obstacle = node.obstacleToStandbys { return obstacle }
+    let paths = Set(records.filter(\.isPath).map(\.id))
+    for user in users {
+      // A deploy has added this for a relative path, and it follows the data.
+      let hasPath = user.uses.contains { paths.contains(graph.outermost($0.record).id) }
+      let own = hasPath ? "\(RelativePaths.constraint)\(primary ?? "")" : ""
+      let broken = user.service.spec.task.placement.constraints.first {
+        $0 != own && (try? Constraint(parsing: $0).matches(node)) != true
+      }
+      if let broken { return "\(user.service.spec.name) may not run on node \(id) (\(broken))" }
+    }
+    return nil
+  }
+
+  /// What the services would wait for on that node, because other tasks hold it.
+  package func shortage(on node: ClusterNode) -> String? {
+    let own = Set(services.map(\.id))
+    let others = view.tasks(onNode: node.id).filter {
+      !own.contains($0.serviceID) && $0.run == nil && $0.desiredState == .running && !$0.status.state.isTerminal
+    }
+    let ports = PortIndex(services.flatMap(\.spec.task.ports).filter { !$0.isMesh })
+    for task in others {
+      guard let port = task.spec.ports.compactMap(ports.conflict).first else { continue }
+      return "\(task.serviceName) has host port \(port.hostPort) on node \(node.id)"
+    }
+    let active = users.filter { $0.service.dataSlots.contains($0.slot) }
+    let needed = (active.map(\.service.spec.task) + others.map(\.spec)).map(\.reservations).reduce(Resources(), +)
+    let total = node.description.resources
+    let isShort = [\Resources.memoryBytes, \.nanoCPUs].contains {
+      total[keyPath: $0] > 0 && needed[keyPath: $0] > total[keyPath: $0]
+    }
+    return isShort ? "node \(node.id) has too little memory or CPU for the reservations" : nil
+  }
+
+  /// The best node for a new standby.
+  func bestNode(for policy: StandbyPolicy) -> NodeID? {
+    let architecture = primary.flatMap(view.node)?.description.architecture
+    func rank(_ node: ClusterNode) -> [Int] {
+      let drawbacks = [
+        node.description.architecture != architecture, shortage(on: node) != nil,
+        policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
+      ]
+      return drawbacks.map { $0 ? 1 : 0 } + [view.standbyGroups.count { $0.standbyNode == node.id }]
+    }
+    return workers.filter { obstacle(on: $0.id) == nil }.min { rank($0).lexicographicallyPrecedes(rank($1)) }?.id
+  }
+
+  /// The node that the policy names, unless the data has gone there since, or it has left the cluster.
+  func namedNode(by policy: StandbyPolicy) -> NodeID? {
+    policy.node.flatMap { $0 != primary && view.node($0) != nil ? $0 : nil }
+  }
+
+  /// Why no node can take the standby.
+  /// - Parameter isLasting: nodes that are down or draining count as fit.
+  package func lackOfNode(for policy: StandbyPolicy, isLasting: Bool) -> String? {
+    if let obstacle = primary.flatMap(view.node)?.obstacleToStandbys { return obstacle }
+    let check = { (node: NodeID) in isLasting ? lastingObstacle(on: node) : obstacle(on: node) }
+    if let named = namedNode(by: policy), let obstacle = check(named) { return obstacle }
+    let others = workers.map(\.id).filter { $0 != primary }
+    let reasons = others.compactMap(check)
+    if others.count - reasons.count >= (primary == nil ? 2 : 1) { return nil }
+    return reasons.isEmpty ? "the cluster has no second worker" : reasons.prefix(3).joined(separator: ", ")
+  }
+
+  /// What keeps a service on the primary, because it cannot come along.
+  package var tie: String? {
+    for user in users {
+      let spec = user.service.spec
+      if spec.mode == .global { return "the global service \(spec.name) has its own data on each node" }
+      for mount in spec.task.container.mounts {
+        let used = user.uses.filter { $0.target == mount.target }.map { graph.outermost($0.record) }
+        if used.contains(where: { $0.obstacleToStandby == nil || $0.options.isShared }) { continue }
+        if used.first?.options.type == "tmpfs" { continue }
+        guard let name = mount.dataPath ?? used.first?.name else { continue }
+        if !mount.readOnly { return "\(spec.name) also writes to \(name), which can have no standby" }
+        // A path that every node has gets no record, and one that several have does not pin.
+        if used.count == 1 { return "\(spec.name) also reads \(name), which only its node has" }
+      }
+    }
+    return nil
+  }
+
+  /// Why `auto` is refused, with what it needs.
+  package var obstacleToAuto: String? {
+    if let service = services.first(where: { usesHostNetwork($0.spec.task) }) {
+      return "\(service.spec.name) uses the host's network, where it cannot be fenced; publish its ports instead"
+    }
+    let names = Set(services.map { $0.spec.name.lowercased() })
+    let joiners = view.services.filter { !$0.deleting && names.contains($0.spec.task.networkOf.lowercased()) }
+    if let service = (services + joiners).first(where: { canRemoveFence($0.spec.task) }) {
+      return "\(service.spec.name) cannot be fenced, because a container in its network namespace is privileged or "
+        + "has NET_ADMIN, and could remove the fence; take that right away"
+    }
+    if let tie { return "\(tie); keep all of its data in volumes or relative paths, in a replicated service" }
+    let homes = primary.map { [$0] } ?? workers.map(\.id).filter { lastingObstacle(on: $0) == nil }
+    guard let home = homes.first, !homes.contains(where: view.quorumSurvives) else { return nil }
+    return "it needs a quorum of managers that survives node \(home); "
+      + "run three managers, or keep the data on a node that is no manager"
+  }
+
+  /// A task of an earlier revision, or a one-off command, that no fence would stop.
+  package var unfencedTask: String? {
+    view.tasks(using: records).first { usesHostNetwork($0.spec) || canRemoveFence($0.spec) }
+      .map { "\($0.displayName) still runs with the host's network or NET_ADMIN" }
+  }
+
+  private func usesHostNetwork(_ task: TaskSpec) -> Bool { withOwners(task).contains { $0.network == .host } }
+
+  /// The fence is a rule inside the network namespace, and VPN clients flush those.
+  private func canRemoveFence(_ task: TaskSpec) -> Bool {
+    withOwners(task).map(\.container).contains { container in
+      let added = container.capAdd.map { $0.uppercased().replacing("CAP_", with: "") }
+      return container.options.isPrivileged || added.contains("NET_ADMIN") || added.contains("ALL")
+    }
+  }
+
+  /// The task, and those whose network it joins. The limit ends a cycle.
+  private func withOwners(_ task: TaskSpec) -> [TaskSpec] {
+    Array(sequence(first: task) { view.service(named: $0.networkOf)?.spec.task }.prefix(8))
+  }
+}
+
+extension StandbyPolicy {
+  /// One policy for volumes that fail over together.
+  static func strictest(of policies: [StandbyPolicy]) -> StandbyPolicy? {
+    guard var merged = policies.first(where: { $0.failover == .auto }) ?? policies.first else { return nil }
+    for policy in policies {
+      merged.node = merged.node ?? policy.node
+      merged.interval = min(merged.interval, policy.interval)
+      // The copy of the group needs the time of its slowest member.
+      merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
+      if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }
+    }
+    return merged
+  }
+}
+
+extension ClusterNode {
+  /// Why it can be neither side of a standby.
+  package var obstacleToStandbys: String? {
+    if !roles.contains(.worker) { return "node \(id) runs no containers" }
+    if description.featureLevel < .availability { return "node \(id) has a version of Warren without standbys" }
+    return blocks.isEmpty ? "node \(id) is outside the cluster network" : nil
+  }
+}
+
+extension StoreView {
+  func quorumSurvives(_ id: NodeID) -> Bool { node(id)?.holdsLog != true || !nodes.vitalManagers.contains(id) }
+}
+
+extension ClusterVolume {
+  /// Why this kind of data can have no standby.
+  package var obstacleToStandby: String? {
+    switch kind {
+    case .superseded: "it is superseded data; give \(superseded?.volume ?? name) a standby instead"
+    case .mount: "it is a mount whose data Warren does not keep; use a plain volume"
+    case .absolutePath: "it is an absolute path; use a volume or a relative path"
+    default: isRetired ? "no task will mount it again; see: warren volume list" : nil
+    }
+  }
+}

@@ -1,0 +1,148 @@
+package import ClusterModel
+import ClusterSecurity
+package import ClusterStore
+package import ManagerCore
+import Orchestration
+
+/// Keeps the standby groups equal to what the volumes' policies ask for, and chooses their nodes. Pure.
+package struct StandbyPlanner {
+  /// A standby's node may be away this long, as for a reboot, before all data is copied to another.
+  static let longestAbsence = Duration.seconds(300)
+
+  let now: Timestamp
+  /// Nodes that count as ready, but did not answer just now.
+  var silent: Set<NodeID> = []
+  let newKey: (StoreView) throws -> [UInt8]
+
+  package init(now: Timestamp, silent: Set<NodeID> = [], newKey: @escaping (StoreView) throws -> [UInt8]) {
+    self.now = now
+    self.silent = silent
+    self.newKey = newKey
+  }
+
+  package func align(_ transaction: inout StoreTransaction) throws {
+    guard transaction.view.usesStandbys else { return }
+    try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
+    let view = transaction.view
+    var settled: Set<VolumeID> = []
+    var unmatched: [StandbyGroup] = []
+    for group in view.standbyGroups.sorted(by: { $0.id < $1.id }) where group.move == nil {
+      if group.promotion != nil || view.volumes(of: group).contains(where: { $0.transfer != nil }) {
+        settled.formUnion(group.members.keys)
+      } else if let kept = stranded(group, in: view) {
+        settled.formUnion(kept.members.keys)
+        try store(kept, replacing: group, in: &transaction)
+      } else {
+        unmatched.append(group)
+      }
+    }
+    let graph = DataGraph(view)
+    var wanted = view.volumes.filter { $0.standby != nil && $0.hasData }.sorted { $0.name > $1.name }
+    while let volume = wanted.popLast() {
+      guard let primary = volume.nodeID, !settled.contains(volume.id) else { continue }
+      let placement = StandbyPlacement([view.outermost(volume)], graph: graph, in: view)
+      let members = placement.records.filter { $0.hasData && $0.nodeID == primary && !settled.contains($0.id) }
+      guard !members.isEmpty, let policy = placement.policy ?? volume.standby else { continue }
+      settled.formUnion(members.map(\.id))
+      let index = unmatched.firstIndex { group in members.contains { group.members[$0.id] != nil } }
+      let old = index.map { unmatched.remove(at: $0) }
+      var group = old ?? StandbyGroup(id: .random(), primary: primary)
+      if old == nil { group.sealedKey = try newKey(view) }
+      group.primary = primary
+      group.members = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0.dataID) })
+      group.policy = policy
+      group.standbyNode = standbyNode(of: group, placement, in: view)
+      // A fence that no failover can follow would only stop the writer when the managers are away.
+      let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
+      if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
+      if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
+      try store(group, replacing: old, in: &transaction)
+    }
+    for group in unmatched { try transaction.remove(group) }
+  }
+
+  /// While the primary is out of reach the standby may be the only copy, so the group keeps its nodes and its data.
+  /// - Returns: nil when that is not so, or when all its volumes have other data by now.
+  private func stranded(_ group: StandbyGroup, in view: StoreView) -> StandbyGroup? {
+    guard view.isStranded(group) || silent.contains(group.primary) else { return nil }
+    let left = view.volumes(of: group).filter {
+      ($0.nodeID == group.primary || $0.hold == .lost) && $0.dataID == group.members[$0.id]
+    }
+    if left.isEmpty { return nil }
+    var kept = group
+    kept.members = group.members.filter { member in left.contains { $0.id == member.key } }
+    kept.policy = StandbyPolicy.strictest(of: left.sorted { $0.name < $1.name }.compactMap(\.standby)) ?? .init()
+    if group.policy.failover == .manual { kept.policy.failover = .manual }
+    return kept
+  }
+
+  private func standbyNode(of group: StandbyGroup, _ placement: StandbyPlacement, in view: StoreView) -> NodeID? {
+    let current = group.standbyNode.flatMap(view.node).flatMap { $0.id == group.primary ? nil : $0 }
+    if view.node(group.primary)?.obstacleToStandbys != nil { return current?.id }
+    if let named = placement.namedNode(by: group.policy) {
+      return placement.obstacle(on: named) == nil ? named : current?.id
+    }
+    // With both grantors of its lease on one node, the writer would stop whenever that node is away.
+    if let current, group.policy.failover == .auto, !view.quorumSurvives(current.id),
+      let better = placement.bestNode(for: group.policy), view.quorumSurvives(better)
+    {
+      return better
+    }
+    if let current, placement.lastingObstacle(on: current.id) == nil {
+      let isRetired = current.availability == .drain && current.drainedByAdministrator
+      let isLongAway = now - current.meta.updatedAt > min(Self.longestAbsence, group.policy.maxLoss)
+      if current.obstacleToVolumes == nil || !isRetired && !isLongAway { return current.id }
+    }
+    // A copy on a node that cannot run the services is better than none.
+    return placement.bestNode(for: group.policy) ?? current?.id
+  }
+
+  private func store(
+    _ group: StandbyGroup, replacing old: StandbyGroup?, in transaction: inout StoreTransaction
+  ) throws {
+    guard let old else { return try transaction.put(group) }
+    var new = group
+    if new.primary != old.primary { new.epoch += 1 }
+    if new.primary != old.primary || new.standbyNode != old.standbyNode || new.members != old.members
+      || new.policy.failover != old.policy.failover
+    {
+      new.generation += 1
+    }
+    if new != old { try transaction.put(new) }
+  }
+
+  /// The plans of the groups in which the node is the primary or the standby.
+  /// - Parameter sent: supplies a key that cannot be opened now. A node deletes the replica of a plan that it loses.
+  package static func standbyPlans(of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView)
+    -> [StandbyPlan]
+  {
+    let groups = view.standbyGroups.filter { $0.primary == node || $0.standbyNode == node }
+    return groups.sorted { $0.id < $1.id }.map { stored in
+      let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)
+      // With a key that no peer has, the node keeps its replica and accepts no connection.
+      let key = opened ?? sent.first { $0.group.id == stored.id }?.key ?? SecretSealer.randomKey()
+      var group = stored
+      group.meta = Meta()
+      group.sealedKey = []
+      // A volume that has left the primary, or has new data, waits for the group's next generation.
+      let records = view.volumes(of: group).map { volume in
+        var record = volume
+        record.nodeID = group.primary
+        record.dataID = group.members[volume.id] ?? volume.dataID
+        record.meta = Meta()
+        record.bindings = 0
+        return record
+      }
+      return StandbyPlan(group: group, volumes: records, key: key)
+    }
+  }
+}
+
+extension SecretSealer {
+  /// A new value for `StandbyGroup.sealedKey`.
+  package func newStandbyKey(in view: StoreView) throws -> [UInt8] {
+    try keys().shared(in: view).seal(Self.randomKey(), for: .standbyKey)
+  }
+
+  fileprivate static func randomKey() -> [UInt8] { (0..<32).map { _ in .random(in: 0...255) } }
+}

@@ -1,0 +1,119 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+/// Stores which volumes are to have a standby.
+package enum StandbyPolicies {
+  /// Gives each volume what its services declare, if that has changed. Until then `volume update` holds.
+  static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
+    var declared: [VolumeID: [StandbyPolicy]] = [:]
+    let graph = DataGraph(transaction.view)
+    for user in graph.users {
+      for use in user.uses where user.slot > 0 || use.writes {
+        let record = graph.outermost(use.record)
+        guard record.obstacleToStandby == nil else { continue }
+        let policy = user.service.spec.standbys[use.target.normalisedPath]
+        declared[record.id, default: []] += policy.map { [$0] } ?? []
+      }
+    }
+    for (id, policies) in declared {
+      let policy = StandbyPolicy.strictest(of: policies)
+      guard var volume = transaction.view.volume(id), volume.declaredStandby != policy else { continue }
+      // The stack that declared it may be down, while another service has the volume.
+      let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
+      if policy == nil, stacks.contains(where: { transaction.view.services(ofStack: $0).allSatisfy(\.deleting) }) {
+        continue
+      }
+      volume.declaredStandby = policy
+      volume.standby = policy
+      try transaction.put(volume)
+    }
+  }
+
+  /// Sets the policy of the volume, and of those that fail over with it.
+  /// - Parameter change: absent fields keep their values.
+  package static func setStandby(
+    _ change: Warren_V1_StandbyPolicy, of name: String, sealer: SecretSealer, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let volume = transaction.view.outermost(try transaction.view.findVolume(name))
+    try FeatureLevel.availability.require(ofManagersAmong: transaction.view.nodes)
+    try requireNoFailover(of: volume, in: transaction)
+    func refusal(_ reason: String) -> WarrenError {
+      WarrenError(.failedPrecondition, "volume \(volume.name) cannot have that standby; \(reason)")
+    }
+    if let obstacle = volume.obstacleToStandby { throw refusal(obstacle) }
+    let placement = StandbyPlacement([volume], in: transaction.view)
+    let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
+    try policy.validate()
+    if change.hasNodeID, let obstacle = policy.node.flatMap(placement.obstacle) {
+      throw refusal("\(obstacle); choose another node")
+    }
+    let needsPrimary =
+      placement.policy == nil || policy.node != placement.policy?.node
+      || policy.failover == .auto && placement.policy?.failover != .auto
+    if needsPrimary, let node = volume.nodeID, !transaction.view.isReady(node) {
+      throw refusal("its node \(node) is down; bring that back first")
+    }
+    if change.failover == .auto, let obstacle = placement.obstacleToAuto {
+      throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot fail over automatically; \(obstacle)")
+    }
+    if needsPrimary, let lack = placement.lackOfNode(for: policy, isLasting: true) {
+      throw refusal("\(lack); change that or add a node, then try again")
+    }
+    for var record in placement.records where record.id == volume.id || record.standby != nil {
+      record.standby = policy
+      try transaction.put(record)
+    }
+    try StandbyPlanner(now: now, newKey: sealer.newStandbyKey).align(&transaction)
+    return StandbyReview.warnings(about: policy, placement, in: transaction.view).map { volume.finding(.standby, $0) }
+  }
+
+  /// Ends the standby of the volume, and of those that fail over with it.
+  package static func removeStandby(of name: String, force: Bool, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let volume = transaction.view.outermost(try transaction.view.findVolume(name))
+    try requireNoFailover(of: volume, in: transaction)
+    if !force { try StandbyGuards.requireNoLastCopy(of: volume, in: transaction.view) }
+    let group = transaction.view.standbyGroup(of: volume.id)
+    let tied = Set(
+      StandbyPlacement([volume], in: transaction.view).records.map(\.id) + [volume.id] + (group?.volumeIDs ?? []))
+    var texts: [String] = []
+    for var record in transaction.view.volumes
+    where record.standby != nil && tied.contains(transaction.view.outermost(record).id) {
+      record.standby = nil
+      try transaction.put(record)
+      if record.declaredStandby != nil { texts = ["a Compose file still asks for this standby; remove it there too"] }
+    }
+    if let group {
+      try transaction.remove(group)
+      let others = transaction.view.volumes(of: group).filter { $0.id != volume.id }.map(\.name)
+      if !others.isEmpty { texts.append("this also ends the standby of \(others.abridgedList)") }
+    }
+    return texts.map { volume.finding(.standby, $0) }
+  }
+
+  /// For a path whose files were replaced in place. It is copied at once, and no older copy takes over unattended.
+  package static func renewStandbys(overlapping path: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    for var group in transaction.view.standbyGroups where transaction.view.isReady(group.primary) {
+      guard transaction.view.volumes(of: group).contains(where: { $0.isInside(path) || path.isInside($0) }) else {
+        continue
+      }
+      group.generation += 1
+      try transaction.put(group)
+    }
+  }
+
+  private static func requireNoFailover(of volume: ClusterVolume, in transaction: StoreTransaction)
+    throws(WarrenError)
+  {
+    try volume.requireUnlocked()
+    guard transaction.view.standbyGroup(of: volume.id)?.promotion != nil else { return }
+    throw WarrenError(
+      .failedPrecondition, "volume \(volume.name) is failing over; nothing was changed; try again afterwards")
+  }
+}

@@ -1,0 +1,125 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// What a change of services means for standbys. Pure.
+enum StandbyReview {
+  /// Stores what the services declare. Only a fault that the change brings is refused, so an urgent fix still deploys.
+  /// - Throws: `failedPrecondition` when it asks for an automatic failover that cannot work, or breaks one.
+  static func apply(to ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard transaction.view.usesStandbys else { return [] }
+    try StandbyPolicies.adoptDeclaredStandbys(in: &transaction)
+    let graph = DataGraph(transaction.view)
+    let before = DataGraph(transaction.base)
+    var findings: [Finding] = []
+    var reviewed: [ServiceID: Set<Int>] = [:]
+    for user in graph.users where ids.contains(user.service.id) {
+      try checkDeclarations(of: user, in: transaction)
+      if reviewed[user.service.id]?.contains(user.slot) == true { continue }
+      let placement = StandbyPlacement([], user: user, graph: graph, in: transaction.view)
+      for other in placement.users { reviewed[other.service.id, default: []].insert(other.slot) }
+      let earlier = placement.records.map(\.id).compactMap(transaction.base.volume)
+      let old = StandbyPlacement(earlier, user: user, graph: before, in: transaction.base)
+      for text in try review(placement, after: old, in: transaction.view) {
+        if findings.contains(where: { $0.text == text }) { continue }
+        findings.append(Finding(.standby, ObjectName(.service, user.service.spec.name), text: text))
+      }
+    }
+    return findings
+  }
+
+  /// What would keep this standby from helping.
+  static func warnings(about policy: StandbyPolicy, _ placement: StandbyPlacement, in view: StoreView) -> [String] {
+    var texts: [String] = []
+    if let lack = placement.lackOfNode(for: policy, isLasting: false) {
+      texts.append("no node can take over \(placement.title): \(lack)")
+    }
+    guard policy.failover == .auto else {
+      if let tie = placement.tie { texts.append("a failover of \(placement.title) would leave data behind: \(tie)") }
+      return texts
+    }
+    let current = placement.records.lazy.compactMap { view.standbyGroup(of: $0.id)?.standbyNode }.first
+    if let obstacle = placement.obstacleToAuto {
+      texts.append("\(placement.title) cannot fail over automatically: \(obstacle)")
+    } else if placement.primary == nil {
+      let fitting = view.nodes.map(\.id).filter { placement.lastingObstacle(on: $0) == nil }
+      let vital = fitting.filter { !view.quorumSurvives($0) }
+      // The scheduler keeps the data off these, so one of them gets the standby if no other node can.
+      let node = placement.namedNode(by: policy) ?? (fitting.count - vital.count < 2 ? vital.min() : nil)
+      if let node, vital.contains(node) { texts.append(placement.warning(aboutVital: node)) }
+    } else if let node = placement.namedNode(by: policy) ?? current ?? placement.bestNode(for: policy),
+      !view.quorumSurvives(node)
+    {
+      texts.append(placement.warning(aboutVital: node))
+    }
+    return texts
+  }
+
+  private static func review(
+    _ placement: StandbyPlacement, after old: StandbyPlacement, in view: StoreView
+  ) throws(WarrenError) -> [String] {
+    var texts = placement.records.filter { $0.declaredStandby != nil && $0.declaredStandby != $0.standby }.map {
+      "the standby of volume \($0.name) stays as 'warren volume update' set it, until its settings in the file change"
+    }
+    guard let policy = placement.upcomingPolicy else {
+      if old.policy == nil || placement.records.isEmpty { return texts }
+      let isKept = placement.records.compactMap { view.standbyGroup(of: $0.id) }.contains(where: view.isStranded)
+      return ["\(old.title) \(isKept ? "keeps its standby only until its node is back" : "no longer has a standby")"]
+    }
+    if let obstacle = placement.refusal(of: policy), old.upcomingPolicy.flatMap(old.refusal) == nil {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(placement.title) could not fail over automatically, so nothing was changed; \(obstacle), "
+          + "or set its failover to manual")
+    }
+    if policy != old.upcomingPolicy {
+      let interval = DurationText.format(policy.interval)
+      texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
+    }
+    return texts + warnings(about: policy, placement, in: view)
+  }
+
+  private static func checkDeclarations(of user: DataGraph.User, in transaction: StoreTransaction) throws {
+    let spec = user.service.spec
+    let known = transaction.base.service(user.service.id)?.spec.standbys
+    for (target, policy) in spec.standbys.sorted(by: { $0.key < $1.key }) where known?[target] != policy {
+      let record = user.uses.first { $0.target == target }?.record
+      var obstacle = record.map(transaction.view.outermost)?.obstacleToStandby
+      if let node = policy.node, transaction.view.node(node) == nil {
+        obstacle = "node \(node.rawValue.quoted) does not exist; see: warren node list"
+      }
+      guard let obstacle else { continue }
+      throw WarrenError(
+        .failedPrecondition, "\(target) of \(spec.name) cannot have that standby, so nothing was changed; \(obstacle)")
+    }
+  }
+}
+
+extension StandbyPlacement {
+  fileprivate var title: String {
+    let record = records.first { $0.standby != nil } ?? records.first
+    return record.map { "volume \($0.name)" } ?? "the data of \(services.map(\.spec.name).abridgedList)"
+  }
+
+  fileprivate func warning(aboutVital node: NodeID) -> String {
+    "the writers of \(title) stop while node \(node) is away, because it has both the standby and the quorum; "
+      + "run three managers"
+  }
+
+  /// With what is declared for volumes that get their record only with their first task.
+  fileprivate var upcomingPolicy: StandbyPolicy? {
+    let declared = users.flatMap { user in
+      user.service.spec.task.container.mounts
+        .filter { mount in mount.kind == .volume && !user.uses.contains { $0.target == mount.target } }
+        .compactMap { user.service.spec.standbys[$0.target] }
+    }
+    return StandbyPolicy.strictest(of: records.compactMap(\.standby) + declared)
+  }
+
+  fileprivate func refusal(of policy: StandbyPolicy) -> String? {
+    guard policy.failover == .auto else { return nil }
+    if let obstacleToAuto { return obstacleToAuto }
+    return lackOfNode(for: policy, isLasting: true).map { "\($0); let a second node run its services" }
+  }
+}

@@ -1,0 +1,83 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+
+/// Deletes a volume: first its record, then its directory.
+package struct VolumeDeletion: Sendable {
+  package struct Outcome: Sendable {
+    /// Empty unless its data is in the trash.
+    package var trashID = ""
+    package var notes: [String] = []
+  }
+
+  package let volume: ClusterVolume
+  private let location: DataLocation?
+  private let standbyNode: NodeID?
+  private var operation: OperationID?
+
+  /// Removes the record, and stores the rest as an operation.
+  package init(
+    _ name: String, toTrash: Bool, force: Bool, _ context: OperationContext, in transaction: inout StoreTransaction
+  ) throws {
+    volume = try transaction.view.findVolume(name)
+    location = volume.location(toTrash: toTrash, now: context.store.now())
+    standbyNode = toTrash ? nil : transaction.view.standbyGroup(of: volume.id)?.standbyNode
+    try VolumeRecords.delete(volume, now: context.store.now(), in: &transaction)
+    guard let location else { return }
+    guard context.nodes.isConnected(location.node) else {
+      if force || volume.isPath || !volume.hasData { return }
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(volume.name) is on node \(location.node), which cannot be reached; nothing was deleted; "
+          + "use --force to forget it and leave its data there")
+    }
+    // Clients of 0.2.0 delete a stack's volumes with this call, which must work during an upgrade.
+    guard transaction.view.supports(.verification) else { return }
+    var stored = ClusterOperation(id: .random(), .deleteVolume, subject: volume.name)
+    stored.garbage = [location]
+    operation = try Operations.start(stored, in: &transaction)
+  }
+
+  /// Without an operation the node is asked once, and what stays there is listed as unknown.
+  package func finish(_ context: OperationContext) async throws -> Outcome {
+    guard let location else { return Outcome() }
+    let findings: [Finding]
+    if let operation {
+      findings = try await context.findings(of: operation)
+    } else {
+      findings = await Self.dispose(of: location, context)
+    }
+    var outcome = volume.isPath || !volume.options.isEmpty ? Outcome() : Self.outcome(of: findings, at: location)
+    if let node = standbyNode {
+      outcome.notes.append("its standby on node \(node) may go to the trash; see: warren volume list --deleted")
+    }
+    return outcome
+  }
+
+  /// Deletes an unknown volume, or without `toTrash` one in the trash. Nothing is stored, so this frees a full disk.
+  package static func deleteUnrecorded(
+    _ id: String, toTrash: Bool, _ context: OperationContext, in currentView: () async throws -> StoreView
+  ) async throws -> Outcome {
+    let nodes = context.nodes
+    let trashed = toTrash ? [] : await VolumeInventory.trash(in: context.store.view, nodes).find(id)
+    for (node, copy) in trashed { try await nodes.operations(on: node, for: copy.name).deleteVolume(copy.dataID) }
+    guard trashed.isEmpty else { return Outcome() }
+    let (node, copy) = try await VolumeInventory.findUnknown(id, nodes, in: currentView)
+    var location = DataLocation(node: node, dataID: copy.dataID, volume: copy.name)
+    if toTrash { location.trashed = copy }
+    location.trashed?.deletedAt = context.store.now()
+    let outcome = outcome(of: await dispose(of: location, context), at: location)
+    if let problem = outcome.notes.first { throw WarrenError(.failedPrecondition, problem) }
+    return outcome
+  }
+
+  /// Also when the caller has gone.
+  @discardableResult
+  static func dispose(of location: DataLocation, _ context: OperationContext) async -> [Finding] {
+    location.findings(on: await Task { await context.nodes.dispose(of: location, in: context.store.view) }.value)
+  }
+
+  private static func outcome(of findings: [Finding], at location: DataLocation) -> Outcome {
+    findings.first?.kind == .kept ? Outcome(trashID: location.dataID) : Outcome(notes: findings.map(\.text))
+  }
+}

@@ -1,0 +1,49 @@
+package import ClusterModel
+import ClusterStore
+package import ManagerCore
+import NIOConcurrencyHelpers
+
+/// Sends a volume's archive to a client.
+package enum VolumeExporter {
+  /// - Parameter announce: gets the volume's size before the first piece of the archive.
+  /// - Returns: nil when the volume's users were stopped.
+  package static func export(
+    _ volume: ClusterVolume, stops: Bool, leaseID: String, _ context: OperationContext,
+    announce: @escaping @Sendable (Int64) async throws -> Void, write: @escaping ArchiveWriter
+  ) async throws -> ExportConsistency? {
+    @discardableResult
+    func send(
+      _ volume: ClusterVolume, report: @escaping VolumeCopier.Report = { _ in }
+    ) async throws -> ExportConsistency {
+      let source = try source(of: volume, context)
+      let size = try await source.listVolumes(volume.dataID, withSizes: true).first?.sizeBytes ?? 0
+      try await announce(size)
+      let sent = NIOLockedValueBox<Int64>(0)
+      return try await source.exportVolume(volume.dataID, exclusive: stops) { chunk in
+        try await write(chunk)
+        sent.withLockedValue { $0 += Int64(chunk.count) }
+        try await report(CopyProgress("exporting", done: sent.withLockedValue { $0 }, of: size))
+      }
+    }
+    guard stops else { return try await send(volume) }
+    _ = try source(of: volume, context)
+    if context.store.view.supports(.operations) {
+      try await ExportStop(context: context).read(volume, leaseID: leaseID) { try await send($0, report: $1) }
+    } else {
+      try await context.store.withLockedVolumes(ExportStop.action, in: context.term) {
+        [try $0.view.findVolume(volume.id.rawValue)]
+      } _: {
+        for volume in $0 { try await send(volume) }
+      }
+    }
+    return nil
+  }
+
+  private static func source(of volume: ClusterVolume, _ context: OperationContext) throws -> any VolumeOperations {
+    try volume.requireOwnData(toBe: "exported")
+    guard let node = volume.nodeID, volume.hasData else {
+      throw WarrenError(.failedPrecondition, "volume \(volume.name) has no data yet; no task has used it")
+    }
+    return try context.nodes.operations(on: node, for: volume.name)
+  }
+}

@@ -1,0 +1,82 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+
+/// The directories on the nodes' disks. Only the nodes know what is in their trash, so it survives a restore.
+package struct VolumeInventory: Sendable {
+  package typealias Entry = (node: NodeID, copy: VolumeCopy)
+
+  /// Of the nodes that answered.
+  package private(set) var copies: [NodeID: [VolumeCopy]] = [:]
+  /// For people: the nodes that did not.
+  package private(set) var notes: [String] = []
+
+  package init() {}
+
+  /// - Parameter data: only this directory.
+  package static func volumes(
+    on nodes: some Sequence<ClusterNode>, data: String? = nil, withSizes: Bool = false, _ copier: VolumeCopier
+  ) async -> Self {
+    await ask(nodes, from: .volumes, isSlow: withSizes, copier) { try await $0.listVolumes(data, withSizes: withSizes) }
+  }
+
+  package static func trash(in view: StoreView, withSizes: Bool = false, _ copier: VolumeCopier) async -> Self {
+    await ask(view.nodes, from: .dataRecords, isSlow: withSizes, copier) {
+      try await $0.listTrash(withSizes: withSizes)
+    }
+  }
+
+  /// By its id only: several may have one name.
+  package static func findUnknown(
+    _ id: String, withSizes: Bool = false, _ copier: VolumeCopier, in currentView: () async throws -> StoreView
+  ) async throws -> Entry {
+    let inventory = await volumes(on: try currentView().nodes, data: id.asDataID, withSizes: withSizes, copier)
+    let found = inventory.unknown(in: try await currentView())
+    if found.count == 1, let entry = found.first { return entry }
+    throw WarrenError(
+      .notFound, "volume \(id.quoted) does not exist; an unknown volume is named by its id; see: warren volume list")
+  }
+
+  package var entries: [Entry] { copies.flatMap { node, copies in copies.map { (node, $0) } } }
+
+  package func unknown(in view: StoreView) -> [Entry] {
+    let known = Set(view.volumes.map { "\($0.nodeID?.rawValue ?? "")/\($0.dataID)" })
+    return entries.filter { !known.contains("\($0)/\($1.dataID)") && !view.knows(data: $1.dataID, on: $0) }
+  }
+
+  /// The one with this id, else those with this name. The one that was deleted last comes first.
+  func find(_ text: String) -> [Entry] {
+    let byID = entries.filter { $0.copy.dataID == text.asDataID }
+    let found = byID.isEmpty ? entries.filter { $0.copy.name.lowercased() == text.lowercased() } : byID
+    return found.sorted { $0.copy.deletedAt ?? .epoch > $1.copy.deletedAt ?? .epoch }
+  }
+
+  private static func ask(
+    _ nodes: some Sequence<ClusterNode>, from level: FeatureLevel, isSlow: Bool, _ copier: VolumeCopier,
+    list: @escaping @Sendable (any VolumeOperations) async throws -> [VolumeCopy]
+  ) async -> Self {
+    await withTaskGroup(of: (NodeID, [VolumeCopy]?).self) { group in
+      for node in nodes where node.roles.contains(.worker) && node.description.featureLevel >= level {
+        group.addTask {
+          let copies = try? await withDeadline(.seconds(isSlow ? 15 : 5)) {
+            try await list(copier.operations(on: node.id, for: ""))
+          }
+          return (node.id, copies)
+        }
+      }
+      var inventory = Self()
+      for await (node, copies) in group {
+        inventory.copies[node] = copies
+        if copies == nil { inventory.notes.append("node \(node) did not answer") }
+      }
+      inventory.notes.sort()
+      return inventory
+    }
+  }
+}
+
+extension String {
+  fileprivate var asDataID: String {
+    hasSuffix(VolumeCopy.idSuffix) ? String(dropLast(VolumeCopy.idSuffix.count)) : self
+  }
+}

@@ -1,0 +1,84 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Which volumes move with one, and where to. Pure.
+package struct VolumeMovePlan: Sendable {
+  /// Without those that are on the target already.
+  package let volumes: [ClusterVolume]
+  package let target: NodeID
+
+  /// - Parameter node: nil for its standby's node, or else the fitting node with the fewest tasks.
+  /// - Throws: `failedPrecondition` saying what keeps the volume where it is.
+  package init(moving volume: ClusterVolume, to node: ClusterNode?, in view: StoreView) throws(WarrenError) {
+    func refusal(_ reason: String) -> WarrenError { WarrenError(.failedPrecondition, "volume \(volume.name) cannot be moved; \(reason)") }
+    let remedy = view.failoverAdvice(for: volume)
+    if volume.isPath, let remedy { throw refusal("it is a path; \(remedy)") }
+    if volume.isPath { try volume.requireOwnData(toBe: "moved") }
+    let group = DataGraph(view).sameNode(as: [volume])
+    // A volume on another node is there because it was never used with this one.
+    let users = view.volumeUsers()
+    let tied = group.records.filter {
+      $0.nodeID == volume.nodeID && !$0.isPath && ($0.kind != .mount || $0.id == volume.id || users[$0.id] != nil)
+    }
+    for member in tied {
+      try member.requireOwnData(toBe: "moved")
+      try member.requireUnlocked()
+      if let global = users[member.id]?.first(where: { view.service(named: $0)?.spec.mode == .global }) {
+        throw refusal("the global service \(global) has one on each node; copy its data with 'warren volume export'")
+      }
+    }
+    let pathRemedy = remedy ?? "make that a volume first"
+    for user in group.users where user.service.spec.task.pinsSlots {
+      guard let bind = user.service.spec.task.writableBinds.first, user.service.pins[user.slot] != node?.id else { continue }
+      throw refusal("\(user.displayName) also writes to \(bind.source) of its node; \(pathRemedy)")
+    }
+    let paths = PathRecords(view.volumes)
+    for user in group.users {
+      let anchors = paths.anchors(of: user.service.spec.name, slot: user.slot, user.service.spec.task)
+      guard let anchor = anchors.first(where: { $0.nodeID != node?.id }) else { continue }
+      throw refusal("\(user.displayName) also needs \(anchor.placeText); \(pathRemedy)")
+    }
+    func obstacle(_ node: ClusterNode) -> String? {
+      if let obstacle = node.obstacleToVolumes { return obstacle }
+      if view.unfinishedOperation(.drainNode, of: node.id.rawValue) != nil { return "node \(node.id) is draining" }
+      if tied.contains(where: { $0.standby != nil }), let obstacle = node.obstacleToStandbys { return obstacle }
+      for user in group.users {
+        let broken = user.service.spec.task.placement.constraints.first { (try? Constraint(parsing: $0).matches(node)) != true }
+        if let broken { return "\(user.displayName) may not run on node \(node.id) (\(broken))" }
+      }
+      return nil
+    }
+    if let node, node.id != volume.nodeID, let reason = obstacle(node) { throw refusal("\(reason); choose another node") }
+    let standby = view.standbyGroup(of: volume.id)?.standbyNode.flatMap(view.node)
+    let preferred = node ?? standby.flatMap { obstacle($0) == nil ? $0 : nil }
+    guard let chosen = preferred?.id ?? view.emptiestNode(where: { $0.id != volume.nodeID && obstacle($0) == nil })
+    else {
+      throw refusal("no other node is ready, active and allowed by its users' constraints; see: warren node list")
+    }
+    (volumes, target) = (chosen == volume.nodeID ? [] : tied, chosen)
+  }
+}
+
+extension ClusterNode {
+  /// - Throws: `failedPrecondition` when it cannot be given a volume.
+  package func idForVolumes() throws(WarrenError) -> NodeID {
+    guard let obstacle = obstacleToVolumes else { return id }
+    throw WarrenError(.failedPrecondition, "\(obstacle); nothing was changed; choose another node")
+  }
+
+  /// Why it cannot be given a volume.
+  package var obstacleToVolumes: String? {
+    if !roles.contains(.worker) { return "node \(id) runs no containers" }
+    if description.featureLevel < .volumes { return "node \(id) has a version of Warren without volumes" }
+    if state != .ready { return "node \(id) is down" }
+    return availability == .active ? nil : "node \(id) is draining"
+  }
+}
+
+extension StoreView {
+  package func emptiestNode(where fits: (ClusterNode) -> Bool) -> NodeID? {
+    nodes.filter(fits).map { (tasks(onNode: $0.id).count { !$0.status.state.isTerminal }, $0.id) }.min { $0 < $1 }?.1
+  }
+}

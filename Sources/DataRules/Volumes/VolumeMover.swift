@@ -1,0 +1,199 @@
+package import ClusterModel
+import ClusterStore
+package import ManagerCore
+
+/// Carries out a stored move or drain.
+///
+/// One transaction switches the volumes to their verified copies. Until then the old directories are the data, so
+/// whatever is interrupted is undone by unlocking, and can be begun again.
+package struct VolumeMover {
+  let context: OperationContext
+  let id: OperationID
+  /// Nil lets the leader choose.
+  var requestedNode: NodeID?
+
+  package init(context: OperationContext, id: OperationID, requestedNode: NodeID? = nil) {
+    self.context = context
+    self.id = id
+    self.requestedNode = requestedNode
+  }
+
+  /// Each attempt stops the volume's users.
+  package static let mostAttempts = 5
+  /// How long an interrupted move waits for its nodes. The volume is not locked meanwhile.
+  package static let nodeWait = Duration.seconds(120)
+
+  private var store: ClusterStore { context.store }
+
+  package func moveVolume() async throws {
+    let name = try store.view.findOperation(id.rawValue).subject
+    try await move(try await plan(moving: name), including: name, isLast: true)
+  }
+
+  /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
+  package func drainNode(grace: Duration) async throws {
+    while true {
+      switch try await context.update({ try Self.advanceDrain(id, deadline: store.now() + grace, in: &$0) }) {
+      case .drained: return
+      case .waitsForLock: try await context.pause()
+      case .move(let name): try await moveOrKeep(name)
+      }
+    }
+  }
+
+  private func moveOrKeep(_ name: String) async throws {
+    do {
+      try await move(try await plan(moving: name), including: name, isLast: false)
+    } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
+      let operation = try store.view.findOperation(id.rawValue)
+      let nodes = [NodeID(operation.subject), operation.targetNode].compactMap(\.self)
+      // A drain that loses a node in the middle of a copy has not done what it was asked.
+      if operation.attempts > 0, !nodes.allSatisfy(context.nodes.isConnected) { throw error }
+      try await context.update { transaction in
+        try Operations.abandonAttempt(of: id, in: &transaction)
+        try transaction.advance(id) {
+          $0.attempts = 0
+          $0.findings.append(Finding(.kept, ObjectName(.volume, name), on: NodeID($0.subject), text: error.message))
+        }
+      }
+    }
+    try await context.collectGarbage(of: id)
+  }
+
+  /// Plans anew while nodes may still come back, so that a move whose target was lost can choose another.
+  private func plan(moving name: String) async throws -> VolumeMovePlan {
+    var waited = Duration.zero
+    while true {
+      let view = store.view
+      let operation = try view.findOperation(id.rawValue)
+      let volume = try view.findVolume(name)
+      if operation.attempts >= Self.mostAttempts {
+        throw WarrenError(
+          .deadlineExceeded,
+          "the move of volume \(name) was interrupted \(operation.attempts) times; it stays where it was; "
+            + "check the network between its nodes and the leader, then try again")
+      }
+      do {
+        let plan = try VolumeMovePlan(moving: volume, to: try requestedNode.map(view.findNode), in: view)
+        try context.nodes.requireNodes(of: plan)
+        return plan
+      } catch {
+        let involved = operation.attempts > 0 ? [volume.nodeID, operation.targetNode].compactMap(\.self) : []
+        let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id)
+        let mayReturn = workers.contains { node in
+          context.isReconnecting(node) || involved.contains(node) && view.node(node)?.state != .ready
+        }
+        guard mayReturn, waited < Self.nodeWait else { throw error }
+      }
+      context.activity.report(CopyProgress("waiting for nodes"), of: id)
+      try await context.pause()
+      waited += OperationContext.pollInterval
+    }
+  }
+
+  private func move(_ plan: VolumeMovePlan, including name: String, isLast: Bool) async throws {
+    let target = plan.target
+    let action = "moved to node \(target)"
+    try VolumeLocks.requireNoRun(using: plan.volumes, toBe: action, in: store.view)
+    defer { context.activity.report(nil, of: id) }
+    context.activity.report(nil, of: id)
+    try await context.update { transaction in
+      try transaction.advance(id) {
+        $0.step = .copying
+        $0.attempts += 1
+        $0.targetNode = target
+        $0.volumes = plan.volumes.map(\.name)
+      }
+    }
+    var transport = MoveTransport(plan, of: id, context: context)
+    try await transport.sendMost()
+    let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
+      try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
+    }
+    try await context.update { transaction in
+      try transaction.advance(id) {
+        $0.step = .copying
+        $0.copies = transport.locations(of: volumes)
+      }
+    }
+    let copied = try await transport.sendRest(of: volumes)
+    try await context.update { transaction in
+      try Self.checkMove(of: name, with: volumes, to: target, by: id, in: &transaction)
+      try transaction.advance(id) { operation in
+        operation.step = isLast ? .cleaningUp : .waiting
+        operation.attempts = 0
+        operation.copies = []
+        operation.garbage += volumes.compactMap(\.location)
+        operation.findings += volumes.map {
+          Finding(.moved, ObjectName(.volume, $0.name), on: target, text: "volume \($0.name) is moved to \(target)")
+        }
+      }
+      try StandbyGroups.stopFollowers(of: volumes, to: target, now: store.now(), in: &transaction)
+      for volume in volumes {
+        try VolumeLocks.switchToCopy(
+          of: volume, on: target, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
+      }
+      try Operations.removeGroups(ofMove: id, in: &transaction)
+    }
+  }
+}
+
+private enum DrainStep {
+  case move(String)
+  /// Another command is copying a volume from the node, or to it.
+  case waitsForLock
+  case drained
+}
+
+extension VolumeMover {
+  /// During a long copy the target may have been drained, or a user updated.
+  /// - Throws: `conflict` when the move has to be planned again.
+  fileprivate static func checkMove(
+    of name: String, with copied: [ClusterVolume], to target: NodeID, by id: OperationID,
+    in transaction: inout StoreTransaction
+  ) throws {
+    var unlocked = StoreTransaction(base: transaction.view)
+    try unlocked.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
+    let node = transaction.view.node(target)
+    let plan = try? node.map {
+      try VolumeMovePlan(moving: try unlocked.view.findVolume(name), to: $0, in: unlocked.view)
+    }
+    guard let node, let plan, Set(plan.volumes.map(\.id)).isSubset(of: copied.map(\.id)) else {
+      throw WarrenError(.conflict, "volume \(name) can no longer be moved to node \(target) as planned")
+    }
+    try transaction.check(node)
+  }
+
+  /// Chooses the next volume to move, or drains the node if none is left.
+  fileprivate static func advanceDrain(_ id: OperationID, deadline: Timestamp, in transaction: inout StoreTransaction)
+    throws -> DrainStep
+  {
+    let operation = try transaction.view.findOperation(id.rawValue)
+    var node = try transaction.view.findNode(NodeID(operation.subject))
+    let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
+    let left = transaction.view.volumes.filter {
+      $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
+    }
+    // Not only this volume: one that is locked may have to move with it.
+    if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
+    if transaction.view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
+    if let name = left.map(\.name).min() { return .move(name) }
+    let isReceiving = transaction.view.operations.contains {
+      !$0.isFinished && $0.targetNode == node.id && [.stopping, .copying].contains($0.step)
+    }
+    if isReceiving { return .waitsForLock }
+    try transaction.advance(id) { $0.step = .cleaningUp }
+    node.availability = .drain
+    node.drainDeadline = deadline
+    node.drainedByAdministrator = true
+    try transaction.put(node)
+    return .drained
+  }
+}
+
+extension StoreView {
+  fileprivate func findNode(_ id: NodeID) throws(WarrenError) -> ClusterNode {
+    if let node = node(id) { return node }
+    throw WarrenError(.failedPrecondition, "node \(id) has been removed; see: warren node list")
+  }
+}

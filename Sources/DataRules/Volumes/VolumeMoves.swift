@@ -1,0 +1,76 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+
+/// Starts moves and drains. Starting one that is under way returns that one.
+package enum VolumeMoves {
+  /// - Parameter node: nil lets the leader choose.
+  /// - Throws: `failedPrecondition` when the move cannot succeed. Nothing has been stopped then.
+  package static func startMove(
+    of volume: ClusterVolume, to node: ClusterNode?, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    let view = transaction.view
+    try FeatureLevel.operations.require(ofManagersAmong: view.nodes)
+    let running = view.operations.first {
+      $0.kind == .moveVolume && !$0.isFinished && ($0.subject == volume.name || $0.volumes.contains(volume.name))
+    }
+    if let running, let target = running.targetNode {
+      if node == nil || node?.id == target { return running.id }
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(volume.name) is being moved to node \(target); nothing was changed; "
+          + "wait for that, or stop it with 'warren operation cancel \(running.id)'")
+    }
+    let plan = try VolumeMovePlan(moving: volume, to: node, in: view)
+    if !plan.volumes.isEmpty, let source = volume.nodeID, view.node(source)?.state != .ready {
+      throw WarrenError.unreachable(source, neededBy: volume.name)
+    }
+    try Operations.requireNone(copying: plan.volumes.map(\.name), in: view)
+    var operation = ClusterOperation(id: .random(), .moveVolume(to: node?.id), subject: volume.name)
+    operation.targetNode = plan.target
+    operation.volumes = plan.volumes.map(\.name)
+    if plan.volumes.isEmpty { operation.state = .succeeded }
+    return try Operations.start(operation, in: &transaction)
+  }
+
+  package static func startDrain(
+    of node: ClusterNode, grace: Duration, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    if let running = transaction.view.unfinishedOperation(.drainNode, of: node.id.rawValue) { return running.id }
+    let operation = ClusterOperation(id: .random(), .drainNode(grace: grace), subject: node.id.rawValue)
+    return try Operations.start(operation, in: &transaction)
+  }
+
+  /// The move of 0.2.0, which ends with its call. It stores no operation, so it works beside managers of that release.
+  package static func moveWithinCall(
+    _ name: String, as plan: VolumeMovePlan, _ context: OperationContext, report: @escaping VolumeCopier.Report
+  ) async throws {
+    let store = context.store
+    let node = plan.target
+    try context.nodes.requireNodes(of: plan)
+    try await report(CopyProgress("stopping"))
+    try await store.withLockedVolumes("moved to node \(node)", in: context.term) {
+      try VolumeMovePlan(moving: $0.view.findVolume(name), to: $0.view.findNode(node.rawValue), in: $0.view).volumes
+    } _: { volumes in
+      var copied: Set<VolumeID> = []
+      do {
+        for volume in volumes where try await context.nodes.copy(volume, to: node, report: report) {
+          copied.insert(volume.id)
+        }
+      } catch {
+        let copies = volumes.compactMap { $0.copyLocation(on: node) }
+        for copy in copies { await VolumeDeletion.dispose(of: copy, context) }
+        throw error
+      }
+      // If this fails it may still have been committed, so both copies are kept. One of them is listed as unknown.
+      try await store.update { [copied] transaction in
+        for volume in volumes {
+          try VolumeLocks.switchToCopy(
+            of: volume, on: node, hasData: copied.contains(volume.id), now: store.now(), in: &transaction)
+        }
+      }
+      for old in volumes.compactMap(\.location) { await VolumeDeletion.dispose(of: old, context) }
+    }
+    try await report(CopyProgress("done"))
+  }
+}

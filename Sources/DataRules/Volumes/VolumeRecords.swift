@@ -1,0 +1,206 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Changes to the records of volumes.
+package enum VolumeRecords {
+  private static let mostDiscards = 256
+
+  /// - Throws: `alreadyExists` when the name is taken.
+  package static func create(_ volume: ClusterVolume, in transaction: inout StoreTransaction) throws {
+    if transaction.view.volume(named: volume.name) != nil {
+      throw WarrenError(.alreadyExists, "volume \(volume.name) exists already; use it, or choose another name")
+    }
+    try transaction.put(volume)
+  }
+
+  /// Removes the record. The data is its node's to dispose of afterwards.
+  /// - Throws: `failedPrecondition` naming the services that use it.
+  package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    try volume.requireUnlocked()
+    if let users = transaction.view.volumeUsers()[volume.id] {
+      throw WarrenError(
+        .failedPrecondition,
+        "volume \(volume.name) is in use by \(users.count == 1 ? "service" : "services") \(users.joined(separator: ", ")); "
+          + "nothing was deleted; delete the service, or remove the mount with 'warren service update --mount-rm'")
+    }
+    try discard(volume, now: now, in: &transaction)
+  }
+
+  package static func discard(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    try transaction.remove(volume)
+    // Those of one-off commands would crowd out the names that matter, and no service would take them.
+    if volume.disposal != nil, volume.owner?.isRenewed == false { return }
+    try noteDiscard(of: volume, now: now, in: &transaction)
+  }
+
+  /// Gives up the volume's data, so that its next task starts on any node with an empty directory.
+  package static func release(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    try repoint(volume, to: VolumeID.random().rawValue, on: nil, now: now, in: &transaction)
+    try noteDiscard(of: volume, now: now, in: &transaction)
+    guard volume.hasData, volume.options.isEmpty else { return [] }
+    let advice = "to get it back while that node is in the cluster: warren volume adopt \(volume.dataID)"
+    return [volume.finding(.dataLeftBehind, "the data of \(volume.placeText) is left behind; \(advice)")]
+  }
+
+  /// Makes a directory that no record names the data of the volume with this name.
+  package static func adopt(
+    _ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws
+    -> VolumeID
+  {
+    var volume = transaction.view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
+    try volume.requireUnlocked()
+    try volume.requireOwnData(toBe: "given other data")
+    if let holder = transaction.view.volumes.first(where: {
+      $0.dataID == copy.dataID && $0.nodeID == node && $0.id != volume.id
+    }) {
+      throw WarrenError(.failedPrecondition, "that is the data of volume \(holder.name); adopt it without --name")
+    }
+    if volume.meta.version == 0, name == copy.name {
+      volume.labels = copy.labels
+      volume.owner = copy.owner
+      volume.origin = copy.origin
+    }
+    try volume.validate()
+    volume.owner?.isSuperseded = false
+    volume.owner?.isRenewed = false
+    volume.disposal = nil
+    try makeCurrent(volume, data: copy.dataID, on: node, now: now, in: &transaction)
+    return volume.id
+  }
+
+  /// Keeps a later deploy from taking a directory of that name, if one stays on a disk, for lost data.
+  private static func noteDiscard(of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction)
+    throws
+  {
+    guard var cluster = transaction.view.cluster, volume.name != volume.path, transaction.view.supports(.dataRecords)
+    else { return }
+    cluster.discardedVolumes[volume.name.lowercased()] = max(now, volume.usedAt ?? now)
+    let newestFirst = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }
+    for (name, _) in newestFirst.dropFirst(Self.mostDiscards) { cluster.discardedVolumes[name] = nil }
+    try transaction.put(cluster)
+  }
+
+  /// Makes a directory the volume's data. If the volume is anonymous, it becomes the one that its slot mounts.
+  package static func makeCurrent(
+    _ volume: ClusterVolume, data: String, on node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    try repoint(volume, to: data, on: node, now: now, in: &transaction)
+    guard let owner = volume.owner else { return }
+    // A task that was placed before the slot had any volume at this path would make itself a new one.
+    let placed =
+      transaction.view.service(named: owner.serviceName).map { transaction.view.tasks(ofService: $0.id) } ?? []
+    let ofSlot = placed.filter { $0.slot == owner.slot && $0.isPlaced && (owner.slot > 0 || $0.nodeID == node) }
+    try stop(ofSlot.filter { !$0.status.state.isTerminal && !$0.uses(data: data) }, now: now, in: &transaction)
+    for var other in transaction.view.volumes where other.id != volume.id && other.owner?.isCurrent == true {
+      guard other.owner?.isSameMount(as: owner) == true, owner.slot > 0 || other.nodeID == node else { continue }
+      try stopUsers(of: [other], now: now, in: &transaction)
+      other.owner?.isSuperseded = true
+      try transaction.put(other)
+    }
+  }
+
+  /// Points the volume at another directory, and replaces the tasks that have the old one. That stays on its disk.
+  /// - Parameter node: nil lets the next task choose a node, and start with an empty directory.
+  package static func repoint(
+    _ volume: ClusterVolume, to data: String, on node: NodeID?, now: Timestamp, in transaction: inout StoreTransaction
+  )
+    throws
+  {
+    try stopUsers(of: [volume], now: now, in: &transaction)
+    for user in DataGraph(transaction.view).users where user.uses.contains(where: { $0.record.id == volume.id }) {
+      guard var service = transaction.view.service(user.service.id), let pin = service.pins[user.slot],
+        pin == volume.nodeID, pin != node,
+        service.spec.task.writableBinds.isEmpty
+      else { continue }
+      service.pins[user.slot] = node
+      try transaction.put(service)
+    }
+    var volume = volume
+    (volume.dataID, volume.nodeID, volume.hasData, volume.transfer) = (data, node, node != nil, nil)
+    volume.hold = nil
+    // Its slot's next task makes another.
+    if volume.kind == .anonymous, node == nil { try transaction.remove(volume) } else { try transaction.put(volume) }
+  }
+
+  /// The planner replaces them.
+  package static func stopUsers(of volumes: [ClusterVolume], now: Timestamp, in transaction: inout StoreTransaction)
+    throws
+  {
+    try stop(transaction.view.tasks(using: volumes), now: now, in: &transaction)
+  }
+
+  package static func stop(_ tasks: [ClusterTask], now: Timestamp, in transaction: inout StoreTransaction) throws {
+    for var task in tasks where task.desiredState == .running {
+      (task.desiredState, task.retiredAt) = (.shutdown, now)
+      try transaction.put(task)
+    }
+  }
+
+  /// - Parameter disposal: of the old ones, once their tasks have stopped.
+  package static func renewAnonymousVolumes(
+    of service: ClusterService, disposal: ClusterVolume.Disposal, in transaction: inout StoreTransaction
+  )
+    throws
+  {
+    for var volume in transaction.view.volumes
+    where volume.owner?.isOf(service) == true && volume.owner?.isRenewed == false {
+      volume.owner?.isRenewed = true
+      if transaction.view.supports(.dataRecords) { volume.disposal = disposal }
+      try transaction.put(volume)
+    }
+  }
+
+  /// Lets the slots whose node is down, draining or removed start elsewhere. The caller stores the service.
+  package static func releasePins(
+    of service: inout ClusterService, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    let lost = service.pins.filter { transaction.view.isLost($0.value) }
+    for slot in lost.keys { service.pins[slot] = nil }
+    try stop(
+      transaction.view.tasks(ofService: service.id).filter {
+        lost[$0.slot] != nil && $0.isPlaced && !$0.status.state.isTerminal
+      }, now: now,
+      in: &transaction)
+  }
+}
+
+extension ClusterVolume {
+  package func requireUnlocked() throws(WarrenError) {
+    if let transfer {
+      throw WarrenError(.failedPrecondition, "volume \(name) is being \(transfer.action); nothing was changed; try again afterwards")
+    }
+  }
+
+  /// - Parameter action: `moved`.
+  /// - Throws: `failedPrecondition` for a volume whose options name something to mount.
+  package func requireOwnData(toBe action: String) throws(WarrenError) {
+    if isPath, superseded != nil {
+      throw WarrenError(
+        .failedPrecondition, "\(name) cannot be \(action); it is your own \(placeText); read the files there")
+    }
+    if isPath {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(placeText) cannot be \(action); it is a path, whose files Warren leaves to you; to use it on another node, "
+          + "stop its users, copy the files there, and run: warren volume release \(id)")
+    }
+    if options.isEmpty { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "volume \(name) cannot be \(action); it is a mount of type \(options.type), whose data Warren does not keep; use that directly")
+  }
+}
+
+extension ClusterVolume.Owner {
+  /// By name, so that a service which is deleted and created again gets its anonymous volumes back.
+  package func isOf(_ service: ClusterService) -> Bool { serviceName.lowercased() == service.spec.name.lowercased() }
+
+  package func isSameMount(as other: Self) -> Bool {
+    serviceName.lowercased() == other.serviceName.lowercased() && slot == other.slot && target == other.target
+  }
+}

@@ -1,0 +1,89 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+
+/// Brings a volume back from the trash: first its directory, then its record.
+package enum VolumeUndeleter {
+  /// Finds the directory by its id or name.
+  package static func plan(
+    _ text: String, newName: String, replaces: Bool, in view: StoreView, _ copier: VolumeCopier
+  ) async throws -> UndeleteRequest {
+    let trash = await VolumeInventory.trash(in: view, copier)
+    // An empty directory is what an undelete has replaced, not what anyone wants back.
+    let found = trash.find(text)
+    guard let (node, copy) = found.first(where: { !$0.copy.isEmpty }) ?? found.first else {
+      let silent = trash.notes.map { "; \($0)" }.joined()
+      throw WarrenError(
+        .notFound,
+        "the trash has no volume \(text.quoted)\(silent); it keeps data for 7 days, unless its disk runs short; "
+          + "see: warren volume list --deleted")
+    }
+    var request = UndeleteRequest(copy, on: node, newName: newName, replaces: replaces)
+    if let rival = view.volume(named: request.name), let node = rival.nodeID {
+      let copies = try? await copier.operations(on: node, for: rival.name).listVolumes(rival.dataID, withSizes: false)
+      request.replacesEmpty = copies?.first?.isEmpty == true
+    }
+    return request
+  }
+
+  package static func start(_ request: UndeleteRequest, in transaction: inout StoreTransaction) throws -> OperationID {
+    // The other operation could move the directory to the trash again.
+    for other in transaction.view.operations where !other.isFinished {
+      var held = other.garbage.map(\.dataID)
+      if case .undeleteVolume(let running, _) = other.work { held.append(running.copy.dataID) }
+      guard held.contains(request.copy.dataID) else { continue }
+      throw WarrenError(.failedPrecondition, "the \(other.title) is under way; nothing was changed; try again")
+    }
+    var trial = StoreTransaction(base: transaction.view)
+    _ = try record(request, now: .epoch, in: &trial)
+    let operation = ClusterOperation(id: .random(), .undeleteVolume(request), subject: request.name)
+    return try Operations.start(operation, in: &transaction)
+  }
+
+  /// Waits for the operation's end.
+  /// - Parameter id: of the operation, or of the volume in a request that 0.3.0 has recorded.
+  package static func result(
+    of id: String, _ context: OperationContext
+  ) async throws -> (volume: VolumeID, notes: [String]) {
+    guard case .undeleteVolume(let request, _) = context.store.view.operation(OperationID(id))?.work else {
+      return (VolumeID(id), [])
+    }
+    let findings = try await context.findings(of: OperationID(id))
+    let view = context.store.view
+    let volume = try view.findVolume(request.name).id
+    return (
+      volume, (request.replacesEmpty ? [] : findings.map(\.text)) + VolumeUsage.conflicts(ofUsersOf: volume, in: view)
+    )
+  }
+
+  package static func perform(_ request: UndeleteRequest, as id: OperationID, _ context: OperationContext)
+    async throws
+  {
+    while context.isReconnecting(request.node) { try await context.pause() }
+    let node = try context.nodes.operations(on: request.node, for: request.copy.name)
+    var location = DataLocation(node: request.node, dataID: request.copy.dataID, volume: request.copy.name)
+    // If the attempt is abandoned, the directory returns to the trash.
+    location.trashed = request.copy
+    try await context.update { try $0.advance(id) { $0.copies = [location] } }
+    try await node.restoreVolume(location.dataID)
+    try await context.update { transaction in
+      let replaced = try record(request, now: context.store.now(), in: &transaction)
+      try transaction.advance(id) {
+        $0.step = .cleaningUp
+        $0.copies = []
+        // Not appended: an earlier attempt has given up the directory that is now in use.
+        $0.garbage = replaced
+      }
+    }
+  }
+
+  /// - Returns: the directories that it replaces.
+  private static func record(
+    _ request: UndeleteRequest, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [DataLocation] {
+    try undelete(
+      request.copy, on: request.node, as: request.newName, replaces: request.replaces || request.replacesEmpty,
+      now: now, in: &transaction
+    ).replaced.compactMap { $0.location(toTrash: true, now: now) }
+  }
+}

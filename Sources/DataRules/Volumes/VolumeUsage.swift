@@ -1,0 +1,198 @@
+package import ClusterModel
+package import ClusterStore
+import Orchestration
+
+extension StoreView {
+  /// By name or id. A path is also found as `/srv/db`, `NODE:/srv/db` or `./data`, if only one record fits.
+  package func findVolume(_ text: String) throws(WarrenError) -> ClusterVolume {
+    if let volume = volume(named: text) ?? volume(VolumeID(text)) { return volume }
+    let found = volumes.filter { volume in
+      volume.isPath && [volume.path, "\(volume.nodeID ?? ""):\(volume.path)"].contains(text)
+        || volume.origin?.path == text && !text.isEmpty
+    }
+    if found.count == 1, let volume = found.first { return volume }
+    let problem = found.isEmpty ? "does not exist" : "names \(found.count) records; use the id of one"
+    throw WarrenError(
+      found.isEmpty ? .notFound : .invalidArgument, "volume \(text.quoted) \(problem); see: warren volume list")
+  }
+
+  /// Nil where `findVolume` finds none.
+  package func volumeIfAny(_ text: String) throws(WarrenError) -> ClusterVolume? {
+    do { return try findVolume(text) } catch {
+      if error.code == .notFound { return nil }
+      throw error
+    }
+  }
+
+  /// The tasks that have one of these volumes and have not ended.
+  package func tasks(using volumes: [ClusterVolume]) -> [ClusterTask] {
+    let ids = Set(volumes.map(\.id))
+    return tasks.filter { !$0.status.state.isTerminal && !ids.isDisjoint(with: $0.volumeIDs) }
+  }
+
+  /// By volume: the sorted names of the services that have it, or whose next task would.
+  package func volumeUsers() -> [VolumeID: [String]] {
+    if volumes.isEmpty { return [:] }
+    var users: [VolumeID: Set<String>] = [:]
+    for task in tasks where !task.status.state.isTerminal {
+      for id in task.volumeIDs { users[id, default: []].insert(task.serviceName) }
+    }
+    for volume in volumes {
+      if let owner = volume.owner, owner.isCurrent, let service = service(named: owner.serviceName) {
+        users[volume.id, default: []].insert(service.spec.name)
+      }
+      for service in volume.isPath ? volume.lastUsers.compactMap({ service(named: $0.service) }) : [] {
+        guard service.spec.task.container.mounts.contains(where: { $0.dataPath == volume.path }) else { continue }
+        users[volume.id, default: []].insert(service.spec.name)
+      }
+    }
+    for service in services where !service.volumeSources.isEmpty {
+      for volume in names(usedBy: service).compactMap({ volume(named: $0) }) { users[volume.id, default: []].insert(service.spec.name) }
+    }
+    return users.mapValues { $0.sorted() }
+  }
+
+  private func names(usedBy service: ClusterService) -> [String] {
+    if let replicas = service.spec.mode.replicas { return (1...max(replicas, 1)).flatMap(service.volumeNames) }
+    let task = ClusterTask(id: "", serviceID: service.id, serviceName: service.spec.name, slot: 0, revision: 0, spec: service.spec.task)
+    return nodes.flatMap { node in service.volumeSources.map(TaskTemplate(task, on: node).expand).flatMap { [$0, "\($0)@\(node.id)"] } }
+  }
+
+  /// Whether a directory is a volume's, or is about to become one.
+  package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
+    volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
+      || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
+      || tasks(onNode: node).contains {
+        !$0.status.state.isTerminal && $0.uses(data: data) && (countsStoppingTasks || $0.desiredState == .running)
+      }
+  }
+}
+
+/// What services and their tasks need of volumes.
+package enum VolumeUsage {
+  /// `volumeUsers`, and the services that may need a volume again, which keeps it from being pruned: one of a slot
+  /// that is scaled away, or an anonymous one that a failover has left behind.
+  package static func volumeKeepers(in view: StoreView) -> [VolumeID: [String]] {
+    var keepers = view.volumeUsers()
+    let templated = view.services.filter { $0.spec.mode != .global && $0.volumeSources.contains { $0.contains("{") } }
+    for volume in view.volumes where !volume.isPath {
+      let slots = volume.name.split { !$0.isASCII || !$0.isNumber }.flatMap(Self.numbers)
+      var names = templated.filter { service in
+        slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
+      }.map(\.spec.name)
+      if let owner = volume.owner, !owner.isRenewed, let service = view.service(named: owner.serviceName) {
+        names.append(service.spec.name)
+      }
+      if !names.isEmpty { keepers[volume.id] = Set(names + (keepers[volume.id] ?? [])).sorted() }
+    }
+    return keepers
+  }
+
+  /// The slots that these digits may end with, since a template's own text may end with a digit.
+  private static func numbers(in digits: Substring) -> [Int] {
+    (1...min(digits.count, 5)).compactMap { Int(digits.suffix($0)) }.filter { $0 > 0 }
+  }
+
+  /// - Throws: `failedPrecondition` when the service's volumes pull one of its slots to two nodes.
+  package static func checkVolumes(of service: ClusterService, in view: StoreView) throws(WarrenError) {
+    guard let replicas = service.spec.mode.replicas, replicas > 0, !service.spec.task.container.mounts.isEmpty else {
+      return
+    }
+    let resolver = MountResolver(view)
+    for slot in 1...replicas {
+      guard case .conflict(let reason) = resolver.home(of: service, slot: slot) else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
+          + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
+    }
+  }
+
+  /// For people: the users that cannot have this volume, because it is not where their other data is.
+  package static func conflicts(ofUsersOf id: VolumeID, in view: StoreView) -> [String] {
+    let resolver = MountResolver(view)
+    return (view.volumeUsers()[id] ?? []).compactMap(view.service(named:)).compactMap { service in
+      let advice = "bring them together with 'warren volume move'"
+      switch resolver.home(of: service, slot: view.volume(id)?.owner?.slot ?? 1) {
+      case .conflict(let reason): return "\(service.spec.name) waits, because \(reason); \(advice)"
+      case .node(let node, let reason) where view.volume(id)?.kind == .anonymous && node != view.volume(id)?.nodeID:
+        return "\(service.spec.name) runs without it, because \(reason); \(advice)"
+      default: return nil
+      }
+    }
+  }
+
+  /// - Throws: `failedPrecondition` when it is up and runs pinned tasks, unless that is forced.
+  package static func volumeNotes(forRemovalOf node: ClusterNode, force: Bool, in view: StoreView) throws(WarrenError)
+    -> [String]
+  {
+    let names = view.volumes.filter { $0.nodeID == node.id }.map(\.name).sorted()
+    let list = names.prefix(50).joined(separator: ", ") + (names.count > 50 ? " and \(names.count - 50) more" : "")
+    let pinned = view.tasks(onNode: node.id).filter {
+      $0.staysDuringDrain && $0.desiredState == .running && !$0.status.state.isTerminal
+    }
+    if !force, node.state == .ready, let task = pinned.map(\.displayName).min() {
+      throw WarrenError(
+        .failedPrecondition,
+        "node \(node.id) stays; \(task) can run nowhere else, because its data is there\(names.isEmpty ? "" : " (volumes: \(list))"); "
+          + "run 'warren node drain \(node.id) --move-volumes' first, or use --force")
+    }
+    return names.isEmpty ? [] : ["these volumes stay on the disk of \(node.id): \(list); their tasks wait until 'warren volume release'"]
+  }
+
+  /// The volumes that a worker's report changes: those that have data now, and anonymous ones that its node has made.
+  package static func volumes(after report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
+    volumesMounted(report, of: task, in: view) + pathsMounted(report, of: task, in: view)
+  }
+
+  /// A worker of 0.2.0 says nothing of paths, but a container that runs has them.
+  private static func pathsMounted(_ report: TaskStatus, of task: ClusterTask, in view: StoreView) -> [ClusterVolume] {
+    guard report.hasMountedVolumes || [.running, .complete].contains(report.state) else { return [] }
+    let mounted = Set(task.paths.map(\.dataID))
+    return Set(task.paths.map(\.volumeID)).sorted().compactMap { id in
+      guard var record = view.volume(id), !record.hasData, mounted.contains(record.dataID) else { return nil }
+      record.hasData = true
+      return record
+    }
+  }
+
+  private static func volumesMounted(_ report: TaskStatus, of task: ClusterTask, in view: StoreView)
+    -> [ClusterVolume]
+  {
+    guard report.hasMountedVolumes, !task.status.hasMountedVolumes || task.status.state != report.state,
+      (try? FeatureLevel.volumes.require(ofManagersAmong: view.nodes)) != nil
+    else { return [] }
+    var changed: [ClusterVolume] = []
+    let isSlots = task.desiredState == .running && report.state == .running
+    for binding in task.allVolumes(imageVolumes: report.bounded.anonymousVolumes) {
+      let stored = view.volume(binding.volumeID)
+      let isNew =
+        stored == nil && binding.isAnonymous && !task.status.hasMountedVolumes
+        && view.volume(named: binding.name) == nil
+      guard var own = isNew ? task.newAnonymousVolume(at: binding.target) : stored, own.dataID == binding.dataID else {
+        continue
+      }
+      own.hasData = true
+      if isNew, let service = view.service(task.serviceID) { own.addUser(ClusterVolume.User(service.spec)) }
+      if binding.isAnonymous, task.slot > 0, isNew || isSlots && own.owner?.isSuperseded == true {
+        let others = view.volumes.filter { other in
+          guard other.id != own.id, let owner = other.owner, owner.isCurrent else { return false }
+          return own.owner?.isSameMount(as: owner) == true
+        }
+        own.owner?.isSuperseded = !isSlots && !others.isEmpty
+        for var other in others where isSlots {
+          other.owner?.isSuperseded = true
+          changed.append(other)
+        }
+      }
+      if own != stored { changed.append(own) }
+    }
+    return changed
+  }
+}
+
+extension ClusterTask {
+  package var volumeIDs: [VolumeID] {
+    (volumes + paths).map(\.volumeID) + status.anonymousVolumes.map { newAnonymousVolume(at: $0).id }
+  }
+}

@@ -1,0 +1,55 @@
+package import ClusterModel
+package import ClusterStore
+import Ingress
+
+/// The catalog that nodes serve through the Docker API.
+package enum CatalogProjection {
+  package static func catalogRecords(in view: StoreView) -> [CatalogRecord] {
+    view.nodes.map(CatalogRecord.init) + view.networks.map(CatalogRecord.init) + view.services.map(CatalogRecord.init)
+      + view.tasks.filter { $0.run == nil }.map(CatalogRecord.init)
+  }
+
+  /// Only a node with a task that uses the Docker API gets the catalog.
+  static func needsCatalog(_ node: NodeID, in view: StoreView) -> Bool {
+    view.tasks(onNode: node).contains { $0.spec.usesDockerAPI && !$0.status.state.isTerminal }
+  }
+
+  /// What these changes do to the catalog, with each record as it is in this view.
+  static func catalogChanges(_ changes: [StoreChange], in view: StoreView) -> Changes<CatalogRecord> {
+    var latest: [String: CatalogRecord?] = [:]
+    for change in changes {
+      let records: [CatalogRecord?]
+      switch change {
+      case .node(let old, let new):
+        records = [old, new, (new ?? old).flatMap { view.node($0.id) }].map { $0.map(CatalogRecord.init) }
+      case .network(let old, let new):
+        records = [old, new, (new ?? old).flatMap { view.networks[$0.id] }].map { $0.map(CatalogRecord.init) }
+      case .service(let old, let new):
+        records = [old, new, (new ?? old).flatMap { view.service($0.id) }].map { $0.map(CatalogRecord.init) }
+      // A proxy would send requests to it.
+      case .task(let old, let new) where (new ?? old)?.run != nil: continue
+      case .task(let old, let new):
+        records = [old, new, (new ?? old).flatMap { view.task($0.id) }].map { $0.map(CatalogRecord.init) }
+      default: continue
+      }
+      if records[0] != records[1], let id = (records[0] ?? records[1])?.id { latest[id] = .some(records[2]) }
+    }
+    return Changes(updated: latest.values.compactMap(\.self), removed: latest.filter { $0.value == nil }.map(\.key))
+  }
+
+  /// Whether a proxy may still send to a task that is to stop, and has another to send to instead. Proxies choose services by label.
+  static func lingers(_ task: ClusterTask, reach: IngressReach, in view: StoreView) -> Bool {
+    if task.run != nil { return false }
+    guard task.desiredState != .running, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,
+      reach.contains(task.serviceID)
+        || labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
+      view.tasks(ofService: task.serviceID).contains(where: { $0.desiredState == .running && $0.status.isServing })
+    else { return false }
+    // The ingress stops sending at once, but its open requests need time to end.
+    if reach.contains(task.serviceID) { return true }
+    let own = Set(task.spec.memberships.map(\.name))
+    return view.services.contains {
+      $0.spec.task.usesDockerAPI && $0.spec.task.memberships.contains { own.contains($0.name) }
+    }
+  }
+}

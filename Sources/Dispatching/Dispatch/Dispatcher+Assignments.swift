@@ -1,0 +1,103 @@
+import ClusterModel
+import ClusterStore
+import Ingress
+import Logging
+import Protection
+
+extension Dispatcher {
+  /// Tells workers what the store says about their tasks, until the store closes or the task is cancelled.
+  func followStore() async {
+    while !Task.isCancelled {
+      let (view, changes) = store.watch([
+        .cluster, .node, .service, .task, .secret, .volume, .network, .standbyGroup, .backupDestination, .certificate,
+        .acmeAccount,
+      ])
+      for node in sessions.keys where (sessions[node]?.toldUntil ?? 0) < view.index { sessions[node]?.sendAll(view, of: node) }
+      expectAll(consume view)
+      do {
+        while true {
+          let events = try await changes.nextBatch()
+          if events.isEmpty { return }
+          tell(events)
+        }
+      } catch {
+        // This reader fell behind, or the state was replaced: each worker gets its complete set again.
+        logger.warning("dispatch.restarted", metadata: ["reason": "\(error)"])
+      }
+    }
+  }
+
+  private func tell(_ events: [StoreEvent]) {
+    var changes: [NodeID: NodeChanges] = [:]
+    var isAnyExpected = false
+    for event in events {
+      for change in event.changes {
+        switch change {
+        case .task(let old, let new):
+          if isNews(event, to: new?.nodeID ?? old?.nodeID) { NodeChanges.note(old: old, new: new, in: &changes) }
+        case .secret(let old, let new):
+          // Only these reach a node without a change of its tasks.
+          guard (new ?? old)?.kind == .registry || old?.isMemoryOnly != new?.isMemoryOnly else { break }
+          for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
+        case .volume where change.changesCredentials:
+          for node in sessions.keys where changes[node] == nil { changes[node] = NodeChanges() }
+        case .node(let old?, nil):
+          if isNews(event, to: old.id) { endSession(ofRemoved: old.id) }
+        case .node(let old?, let new?) where old.state != .down && new.state == .down:
+          // That was decided while its worker was away, and stored after it had returned. With another session it is ready again.
+          if isNews(event, to: new.id) {
+            sessions[new.id]?.end(WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
+          }
+        case .node(let old?, let new?) where old.roles.contains(.manager) != new.roles.contains(.manager):
+          // It opens another, and learns that its certificate is of the former role.
+          if isNews(event, to: new.id) {
+            sessions[new.id]?.isRestarting = true
+            sessions[new.id]?.end(
+              WarrenError(.unavailable, "Node \(new.id) has another role now. Renew its certificate, and open a session with that."))
+          }
+          // One that was a manager only is to open its first, and may never do so.
+          isAnyExpected = true
+        case .node(let old?, let new?) where old.state == .down && new.state == .ready: isAnyExpected = true
+        default: break
+        }
+      }
+    }
+    if isAnyExpected { expectAll(store.view) }
+    guard let last = events.last?.index else { return }
+    let view = store.view
+    // Before the tasks, which may need the lease of a plan.
+    if events.contains(where: { $0.changes.contains { [.standbyGroup, .volume].contains($0.kind) } }) {
+      for node in Array(sessions.keys) { sessions[node]?.sendStandbyPlans(view, of: node) }
+    }
+    // Before the tasks, so that a new proxy starts with its routes.
+    if events.contains(where: { $0.changes.contains { $0.affectsIngress(in: view) } }) {
+      let ingress = IngressProjection(view, sealer: sealer)
+      for node in sessions.keys where sessions[node]?.sendIngress(ingress, of: node, in: view) == true {
+        changes[node] = nil
+      }
+    }
+    let shared = events.flatMap(\.changes).compactMap { NetworkChange($0, in: view) }
+    let catalog =
+      sessions.values.contains(where: \.hasCatalog)
+      ? CatalogProjection.catalogChanges(events.flatMap(\.changes), in: view) : Changes()
+    for node in shared.isEmpty && catalog.isEmpty ? Array(changes.keys) : Array(sessions.keys) {
+      sessions[node]?.send(changes[node], shared: shared, catalog: catalog, until: last, of: node, in: view)
+    }
+    let affectsBackups = events.contains { $0.changes.contains(where: \.affectsBackups) }
+    for node in affectsBackups ? Array(sessions.keys) : Array(changes.keys) {
+      sessions[node]?.sendBackupPlans(view, of: node)
+    }
+  }
+
+  /// A session that began with a later view has this event in it already.
+  private func isNews(_ event: StoreEvent, to node: NodeID?) -> Bool {
+    guard let node, let session = sessions[node] else { return false }
+    return event.index > session.toldUntil
+  }
+
+  private func endSession(ofRemoved node: NodeID) {
+    absences[node] = nil
+    sessions.removeValue(forKey: node)?.end(
+      WarrenError(.failedPrecondition, "Node \(node) was removed from the cluster. To use it again, join it again."))
+  }
+}

@@ -1,0 +1,218 @@
+package import ClusterModel
+package import ClusterStore
+package import Logging
+package import ManagerCore
+import Metrics
+import NodeMembership
+package import Protection
+import ServiceLifecycle
+
+/// Connects workers with the store: assignments go out as the store changes, reports come in and are stored in batches, and a worker that
+/// stays away has its node marked down.
+///
+/// Who is connected is known here only, never in the store: an idle cluster writes nothing.
+package actor Dispatcher {
+  /// Stores the results of a node's backups, and returns once they are durable.
+  package typealias ReportBackups = @Sendable ([BackupRecord], NodeID) async throws -> Void
+
+  let store: ClusterStore
+  /// In which this manager leads: what only a leader may decide is stored in no other.
+  let term: UInt64?
+  let clock: any Clock<Duration>
+  let downAfter: Duration
+  let logger: Logger
+  let loops: LoopContext
+  let grantor: LeaderGrantor?
+  let sealer: SecretSealer
+  package nonisolated let reportBackups: ReportBackups
+
+  private let sessionCount = Gauge(label: "warren_worker_sessions")
+  var sessions: [NodeID: WorkerSession] = [:] {
+    didSet { if sessions.count != oldValue.count { sessionCount.record(sessions.count) } }
+  }
+  package var connectedNodes: Set<NodeID> { Set(sessions.keys) }
+  /// Nodes whose worker is away.
+  var absences: [NodeID: Absence] = [:]
+  var reports = ReportQueue()
+  /// Of which nodes are down.
+  let decisions = TurnQueue()
+
+  private var lastNumber: UInt64 = 0
+  private var isStopped = false
+  private let events: AsyncStream<Event>
+  private let eventSink: AsyncStream<Event>.Continuation
+
+  struct Absence: Sendable {
+    /// A later one has another.
+    let number: UInt64
+    let grace: Duration
+  }
+
+  enum Event: Sendable {
+    case sessionEnded(NodeID, number: UInt64)
+    case absent(NodeID, Absence)
+  }
+
+  /// - Parameters:
+  ///   - term: the leadership that this serves; nil where there is but one.
+  ///   - clock: for the grace of absent workers.
+  ///   - downAfter: how long a worker may be away before its node counts as down.
+  package init(
+    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, downAfter: Duration = .seconds(10),
+    sealer: SecretSealer = .unavailable, grantor: LeaderGrantor? = nil, failures: LoopFailures = LoopFailures(),
+    reportBackups: @escaping ReportBackups = { _, _ in }, logger: Logger
+  ) {
+    self.reportBackups = reportBackups
+    self.grantor = grantor
+    self.sealer = sealer
+    self.store = store
+    self.term = term
+    self.clock = clock
+    self.downAfter = downAfter
+    self.logger = logger
+    loops = LoopContext(store: store, term: term, clock: clock, failures: failures, logger: logger)
+    (events, eventSink) = AsyncStream.makeStream()
+  }
+
+  /// Registers the node and starts telling its worker what to run: the complete set first, then changes.
+  ///
+  /// A session the node already has ends: the newer one is the worker's.
+  /// - Parameters:
+  ///   - isHere: whether it is this machine's worker. Others come only after they were admitted, and not after they were removed.
+  ///   - isManager: what the certificate of the session says.
+  ///   - silence: asked when the session ends: how long nothing had been heard of the worker by then. The grace of its node is shorter by that.
+  /// - Throws: `invalidArgument` when the node's id or labels are not valid; `failedPrecondition` when it is no node of the cluster; what
+  ///   storing the node throws.
+  package func openSession(
+    node: ClusterNode, isHere: Bool = true, isManager: Bool? = nil,
+    silence: @escaping @Sendable () -> Duration = { .zero }
+  ) async throws -> AsyncThrowingStream<Assignment, any Error> {
+    // Marking the node down may have been decided before, and stored after the node was found ready here.
+    repeat { try await register(node, isHere: isHere) } while store.view.node(node.id)?.state == .down
+    try checkRunning()
+    // The role may have changed since the certificate was checked. That change would not end this session, which is
+    // how a node learns of it.
+    if let isManager, store.view.node(node.id)?.roles.contains(.manager) == !isManager {
+      throw WarrenError(
+        .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
+    }
+    let number = nextNumber()
+    let (stream, continuation) = WorkerSession.Stream.makeStream(bufferingPolicy: .bufferingOldest(WorkerSession.unreadLimit))
+    let id = node.id
+    let eventSink = eventSink
+    continuation.onTermination = { _ in eventSink.yield(.sessionEnded(id, number: number)) }
+    var session = WorkerSession(number: number, continuation: continuation, silence: silence) { [sealer, logger] value, view in
+      do { return try sealer.credentials(value, in: view) ?? sealer.open(value, in: view) } catch {
+        logger.error("secret.not-opened", metadata: ["value": "\(value)", "node": "\(id)", "error": "\(error)"])
+        return nil
+      }
+    }
+    session.sealer = sealer
+    session.age = Stopwatch(clock)
+    session.sendAll(store.view, of: id)
+    let isFirst = sessions.isEmpty
+    let older = sessions.updateValue(session, forKey: id)
+    absences[id] = nil
+    if isFirst { expectOthers() }
+    older?.end(
+      WarrenError(
+        .cancelled,
+        "Another session of node \(id) took over. If another machine has a copy of its data directory, empty that copy and let the machine join."))
+    logger.info("session.opened", metadata: ["node": "\(id)", "session": "\(number)"])
+    return stream
+  }
+
+  /// Takes in what a worker with a session found out about its node since.
+  /// - Parameter isHere: as for `openSession`.
+  /// - Throws: `failedPrecondition` when the node has no session, or is no node of the cluster any more; what storing the node throws.
+  package func update(node: ClusterNode, isHere: Bool = true) async throws {
+    guard sessions[node.id] != nil else { throw WarrenError(.failedPrecondition, "Node \(node.id) has no session here. Open one.") }
+    try await register(node, isHere: isHere)
+  }
+
+  private func register(_ node: ClusterNode, isHere: Bool) async throws {
+    try checkRunning()
+    try node.validate()
+    try await store.update { transaction in
+      let stored = transaction.view.node(node.id)
+      if stored == nil, !isHere || node.keys.contains(where: { transaction.view.cluster?.removedKeys.contains($0) == true }) {
+        throw WarrenError(.failedPrecondition, "Node \(node.id) was removed from the cluster. To use it again, join it again.")
+      }
+      if let key = node.description.underlay?.publicKey, key != stored?.description.underlay?.publicKey,
+        let other = transaction.view.nodes.first(where: { $0.description.underlay?.publicKey == key })
+      {
+        throw WarrenError(
+          .failedPrecondition,
+          "node \(node.id) has the WireGuard key of node \(other.id); remove security/mesh-key from its data directory, and restart it")
+      }
+      var registered = NodeRegistration.arrived(node, stored: stored)
+      registered.meta = stored?.meta ?? Meta()
+      if registered != stored { try transaction.put(registered) }
+      for other in NodeRegistration.expected(with: stored, in: transaction.view) { try transaction.put(other) }
+    }
+    guard let faults = node.faults, faults != store.view.node(node.id)?.faults ?? NodeFaults() else { return }
+    do {
+      try await store.update { try NodeReports.record(faults, of: node.id, in: &$0) }
+    } catch let error as WarrenError where error.code == .resourceExhausted {
+      // The report of a full disk must not cost the worker its session.
+      logger.warning("node.faults-not-stored", metadata: ["node": "\(node.id)", "reason": "\(error)"])
+    }
+  }
+
+  private func checkRunning() throws(WarrenError) {
+    if isStopped { throw WarrenError(.unavailable, "This manager is shutting down. Open a session to another, or try again.") }
+  }
+
+  func nextNumber() -> UInt64 {
+    lastNumber += 1
+    return lastNumber
+  }
+}
+
+extension Dispatcher: Service {
+  /// Serves until cancelled or shut down; sessions end then, and their nodes are not taken for down.
+  package func run() async throws {
+    await withTaskCancellationOrGracefulShutdownHandler {
+      await serve()
+    } onCancelOrGracefulShutdown: { [eventSink] in
+      eventSink.finish()
+    }
+  }
+
+  private func serve() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { await self.followStore() }
+      for await event in events {
+        switch event {
+        case .sessionEnded(let node, let number): sessionEnded(node, number: number)
+        case .absent(let node, let absence): group.addTask { await self.waitForReturn(of: node, absence) }
+        }
+      }
+      stop()
+      group.cancelAll()
+    }
+  }
+
+  private func stop() {
+    isStopped = true
+    for session in sessions.values {
+      session.end(WarrenError(.unavailable, "This manager is shutting down. Open a session to another, or try again."))
+    }
+    sessions = [:]
+  }
+
+  private func sessionEnded(_ node: NodeID, number: UInt64) {
+    guard let session = sessions[node], session.number == number else { return }
+    sessions[node] = nil
+    let silence = session.silence()
+    logger.info("session.ended", metadata: ["node": "\(node)", "session": "\(number)", "silent_for": "\(silence)"])
+    noteAbsence(of: node, grace: session.isRestarting ? usualGrace : max(downAfter - silence, .zero))
+  }
+
+  /// Starts the grace of a node without a session.
+  func noteAbsence(of node: NodeID, grace: Duration) {
+    let absence = Absence(number: nextNumber(), grace: grace)
+    absences[node] = absence
+    eventSink.yield(.absent(node, absence))
+  }
+}

@@ -1,0 +1,168 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+import WarrenAPI
+
+/// What the `certificate` commands change.
+package enum CertificateChanges {
+  package struct CertificateImport: Sendable {
+    package let id: IngressCertificate.ID
+    package let warnings: [String]
+  }
+
+  private static let mostCertificateNames = 25
+
+  /// Replaces the one with the same first name, which is served until the order succeeds.
+  package static func addCertificate(
+    names given: [String], dns: DNSChallenge?, sealer: SecretSealer, in transaction: inout StoreTransaction
+  ) throws -> IngressCertificate.ID {
+    let refusal = "the certificate was not added"
+    guard (1...Self.mostCertificateNames).contains(given.count) else {
+      throw WarrenError.invalid(refusal, "it has \(given.count) names", "give 1 to \(Self.mostCertificateNames)")
+    }
+    var names: [String] = []
+    for name in try given.map(HostName.normalized) where !names.contains(name) { names.append(name) }
+    for wildcard in names.filter(HostName.isWildcard) {
+      if dns == nil {
+        throw WarrenError.invalid(refusal, "a wildcard needs the DNS challenge", "add --dns PROVIDER --secret NAME")
+      }
+      // Let's Encrypt refuses such an order.
+      if let name = names.first(where: { $0 != wildcard && CertificateCoverage.patterns(of: $0).contains(wildcard) }) {
+        throw WarrenError.invalid(refusal, "\(wildcard) already covers \(name)", "leave \(name) out")
+      }
+    }
+    var dns = try dns?.validated()
+    if let challenge = dns {
+      _ = try sealer.variables(of: challenge, in: transaction.view)
+      var secret = try transaction.view.findSecret(.secret, challenge.secret)
+      dns?.secret = secret.name
+      secret.bindings += 1
+      try transaction.put(secret)
+    }
+    if transaction.view.cluster?.ingress == nil {
+      throw WarrenError(.failedPrecondition, "\(refusal); \(IngressHost.offProblem)")
+    }
+    var certificate = try certificate(for: names, in: transaction)
+    // New settings are tried now, not at a renewal months later.
+    if certificate.source == .imported || certificate.dns != dns || certificate.failure != nil
+      || Set(certificate.names) != Set(names)
+    {
+      certificate.isRequested = true
+    }
+    certificate.names = names
+    certificate.source = .added
+    certificate.dns = dns
+    try transaction.put(certificate)
+    return certificate.id
+  }
+
+  /// Replaces the one with the same first name.
+  package static func importCertificate(
+    chain: [UInt8], key: [UInt8], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> CertificateImport {
+    let bundle = try CertificateBundle(chain: chain, key: key)
+    let issued = try bundle.sealed(by: sealer, in: transaction.view, now: now)
+    let refusal = "the certificate for \(issued.names.abridgedList) was not imported"
+    if issued.notAfter <= now {
+      throw WarrenError.invalid(refusal, "it expired at \(issued.notAfter.wire.rfc3339)", "import a current one")
+    }
+    if issued.isPremature(at: now) {
+      throw WarrenError.invalid(
+        refusal, "it is not valid before \(issued.notBefore.wire.rfc3339)", "wait, or correct the manager's clock")
+    }
+    let before = transaction.view
+    var certificate = try certificate(for: issued.names, in: transaction)
+    var warnings = bundle.warnings
+    if certificate.source != .imported, certificate.issued != nil {
+      warnings.append("it replaces a certificate that Warren renewed; an imported one is not renewed")
+    }
+    certificate.names = issued.names
+    certificate.source = .imported
+    certificate.issued = issued
+    certificate.dns = nil
+    certificate.failure = nil
+    certificate.isRequested = false
+    try transaction.put(certificate)
+    let lost = hostsLosingCertificate(since: before, now: now, in: transaction)
+    guard lost.isEmpty else {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(refusal); it lacks \(lost.abridgedList), for which the one that it replaces is in use; "
+          + "first run: warren certificate delete --force \(certificate.argument)")
+    }
+    let coverage = CertificateCoverage(transaction.view.certificates)
+    warnings += issued.names.compactMap(coverage.overlap).prefix(1)
+    if !coverage.isServed(certificate) {
+      warnings.append("it is not served, because others for its names expire later; delete those to use it")
+    }
+    return CertificateImport(id: certificate.id, warnings: warnings)
+  }
+
+  /// Ends the backoff, but not the rate limits.
+  package static func requestOrder(of name: String, now: Timestamp, in transaction: inout StoreTransaction) throws
+    -> IngressCertificate.ID
+  {
+    var certificate = try CertificateQueries.findCertificate(name, in: transaction.view)
+    let planner = OrderPlanner(transaction.view, now: now)
+    let refusal = "certificate \(certificate.name) was not ordered"
+    if certificate.source == .imported {
+      throw WarrenError(.failedPrecondition, "\(refusal); it is imported; replace it with 'warren certificate import'")
+    }
+    if transaction.view.cluster?.ingress == nil {
+      throw WarrenError(.failedPrecondition, "\(refusal); \(IngressHost.offProblem)")
+    }
+    guard planner.isWanted(certificate) else {
+      throw WarrenError(.failedPrecondition, "\(refusal); no service uses it; keep it with 'warren certificate add'")
+    }
+    let limit = planner.limit(of: certificate)
+    if limit > now, !certificate.isOrdering {
+      throw WarrenError(
+        .resourceExhausted, "\(refusal); it would exceed the rate limits; try again at \(limit.wire.rfc3339)")
+    }
+    certificate.isRequested = true
+    try transaction.put(certificate)
+    return certificate.id
+  }
+
+  package static func deleteCertificate(
+    _ name: String, force: Bool, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws
+    -> IngressCertificate.ID
+  {
+    let before = transaction.view
+    let certificate = try CertificateQueries.findCertificate(name, in: transaction.view)
+    try transaction.remove(certificate)
+    let lost = hostsLosingCertificate(since: before, now: now, in: transaction)
+    if force || lost.isEmpty { return certificate.id }
+    throw WarrenError(
+      .failedPrecondition,
+      "certificate \(certificate.name) is in use for \(lost.abridgedList); nothing was deleted; "
+        + "with --force, HTTPS fails there until a new one is issued")
+  }
+
+  private static func hostsLosingCertificate(since before: StoreView, now: Timestamp, in transaction: StoreTransaction)
+    -> Set<String>
+  {
+    func covered(in view: StoreView) -> Set<String> {
+      let coverage = CertificateCoverage(view.certificates)
+      return Set(view.ingressHosts.map(\.name).filter { (coverage.served(for: $0)?.issued?.notAfter ?? now) > now })
+    }
+    return covered(in: before).subtracting(covered(in: transaction.view))
+  }
+
+  /// The stored one with the same first name or the same names, or a new one.
+  private static func certificate(for names: [String], in transaction: StoreTransaction) throws(WarrenError)
+    -> IngressCertificate
+  {
+    let stored =
+      transaction.view.certificates.named(names[0])
+      ?? transaction.view.certificates.first { Set($0.names) == Set(names) }
+    if let stored { return stored }
+    guard transaction.view.certificates.count < OrderPlanner.mostCertificates else {
+      throw WarrenError(
+        .resourceExhausted,
+        "nothing was stored; the limit is \(OrderPlanner.mostCertificates) certificates; delete one")
+    }
+    return IngressCertificate(id: .random(), names: names, source: .added)
+  }
+}

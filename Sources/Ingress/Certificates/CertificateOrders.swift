@@ -1,0 +1,139 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import Crypto
+import Lego
+import ManagerCore
+
+/// An order that has been stored and may now be made.
+struct StartedOrder: Sendable {
+  let certificate: IngressCertificate
+  let settings: IngressSettings
+  let account: ACMEAccount
+  let inputs: String
+}
+
+/// The leader's writes around orders.
+enum CertificateOrders {
+  /// Brings the account and the list of certificates in line with the plan. It writes nothing if they are.
+  /// - Parameter running: the orders of this leader. Any other was interrupted.
+  static func reconcileCertificates(
+    running: Set<IngressCertificate.ID>, sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    for var certificate in transaction.view.certificates
+    where certificate.isOrdering && !running.contains(certificate.id) {
+      certificate.fail(OrderError(.interrupted), inputs: transaction.view.orderInputs(of: certificate), at: now)
+      try transaction.put(certificate)
+    }
+    guard let settings = transaction.view.cluster?.ingress else { return }
+    // lego cannot change the contact of an account.
+    if transaction.view.acmeAccount?.email != settings.email {
+      try setAccountKey(P256.Signing.PrivateKey(), email: settings.email, sealer: sealer, in: &transaction)
+    }
+    try clampOrderTimes(to: now, in: &transaction)
+    // After a mistyped server is corrected, a certificate of the right one needs no order.
+    for var certificate in transaction.view.certificates where certificate.failure?.knownCause == .acmeServer {
+      guard certificate.failure?.inputs != transaction.view.orderInputs(of: certificate) else { continue }
+      certificate.failure = nil
+      try transaction.put(certificate)
+    }
+    let planner = OrderPlanner(transaction.view, now: now)
+    for certificate in planner.obsolete { try transaction.remove(certificate) }
+    for name in planner.missing {
+      try transaction.put(IngressCertificate(id: .random(), names: [name], source: .automatic))
+    }
+  }
+
+  /// Each order counts as a failure until its result is stored, so a crash cannot get around the limits.
+  static func startOrders(proxiesAnswer: Bool, hasLego: Bool, now: Timestamp, in transaction: inout StoreTransaction)
+    throws -> [StartedOrder]
+  {
+    guard let settings = transaction.view.cluster?.ingress else { return [] }
+    var started: [StartedOrder] = []
+    for var certificate in OrderPlanner(transaction.view, now: now).ordersToStart(
+      proxiesAnswer: proxiesAnswer, hasLego: hasLego)
+    {
+      guard var account = transaction.view.acmeAccount else { break }
+      certificate.isOrdering = true
+      certificate.isRequested = false
+      account.orders.removeAll { !OrderLimits.stillCounts($0, at: now) }
+      account.orders.append(.init(names: certificate.names.sorted(), server: settings.acmeServer, startedAt: now))
+      try transaction.put(certificate)
+      try transaction.put(account)
+      let inputs = transaction.view.orderInputs(of: certificate)
+      started.append(StartedOrder(certificate: certificate, settings: settings, account: account, inputs: inputs))
+    }
+    return started
+  }
+
+  /// Safe to repeat.
+  static func finish(
+    _ order: StartedOrder, with result: Result<IssuedCertificate, OrderError>, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws {
+    let stored = transaction.view.certificates[order.certificate.id]
+    if stored?.isOrdering == false { return }
+    let names = order.certificate.names.sorted()
+    if var account = transaction.view.acmeAccount, let index = account.orders.lastIndex(where: { $0.names == names }) {
+      switch result {
+      case .success(let issued): account.orders[index].lifetime = issued.lifetime
+      case .failure(let error):
+        // These end before the server validates anything.
+        let uncounted: [OrderError.Cause] = [.legoMissing, .secret, .acmeServer, .dnsProvider]
+        if uncounted.contains(error.cause) { account.orders.remove(at: index) }
+      }
+      try transaction.put(account)
+    }
+    guard var certificate = stored else { return }
+    certificate.isOrdering = false
+    switch result {
+    case _ where certificate.source == .imported: break
+    case .success(let issued):
+      certificate.issued = issued
+      certificate.failure = nil
+      if order.inputs == transaction.view.orderInputs(of: certificate) { certificate.isRequested = false }
+    case .failure(let error): certificate.fail(error, inputs: order.inputs, at: now)
+    }
+    try transaction.put(certificate)
+  }
+
+  static func setAccountKey(
+    _ key: P256.Signing.PrivateKey, email: String, sealer: SecretSealer, in transaction: inout StoreTransaction
+  ) throws {
+    var account = transaction.view.acmeAccount ?? ACMEAccount(id: ACMEAccount.ID("account"))
+    account.email = email
+    account.thumbprint = key.publicKey.thumbprint
+    account.sealedKey = try sealer.keys().shared(in: transaction.view).seal(
+      Array(try key.sec1PEM.utf8), for: .acmeAccountKey)
+    try transaction.put(account)
+  }
+
+  /// A time from a clock that was ahead would hold orders back until it is reached.
+  private static func clampOrderTimes(to now: Timestamp, in transaction: inout StoreTransaction) throws {
+    let latest = now + .seconds(60)
+    for var certificate in transaction.view.certificates where (certificate.failure?.lastAt ?? now) > latest {
+      certificate.failure?.lastAt = now
+      try transaction.put(certificate)
+    }
+    guard var account = transaction.view.acmeAccount, account.orders.contains(where: { $0.startedAt > latest }) else {
+      return
+    }
+    for index in account.orders.indices { account.orders[index].startedAt = min(account.orders[index].startedAt, now) }
+    try transaction.put(account)
+  }
+}
+
+extension IngressCertificate {
+  fileprivate mutating func fail(_ error: OrderError, inputs: String, at now: Timestamp) {
+    var next = failure ?? OrderFailure(since: now)
+    // A new cause starts the backoff again if the old one kept orders from reaching the server.
+    let wasBlocked = [.legoMissing, .acmeServer].contains(next.knownCause) && next.knownCause != error.cause
+    next.count = next.inputs == inputs && !wasBlocked ? next.count + 1 : 1
+    next.cause = error.cause.rawValue
+    next.detail = error.detail
+    next.lastAt = now
+    next.inputs = inputs
+    failure = next
+    isOrdering = false
+  }
+}

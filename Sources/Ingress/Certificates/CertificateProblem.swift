@@ -1,0 +1,84 @@
+import ClusterModel
+import ClusterStore
+import Lego
+
+/// What is wrong with a certificate. Alerts send these texts, so they do not quote lego.
+package struct CertificateProblem {
+  /// Of its condition; nil for none.
+  package var kind: String? = "certificate-failed"
+  package var summary: String
+  package var nextStep: String
+}
+
+extension CertificateProblem {
+  init(_ failure: OrderFailure, of certificate: IngressCertificate) {
+    // The address that the server tried tells a wrong DNS record from a closed port.
+    let tried = failure.detail.firstMatch(of: /(?:dial tcp \[?|:: )([0-9a-f]+[.:][0-9a-f.:]+?)\]?(?::80)?:\s/)
+    let address = tried.map { String($0.1) } ?? "its address"
+    let retry = ", then run: warren certificate renew \(certificate.argument)"
+    let secret = certificate.dns?.secret ?? ""
+    let reason: String
+    switch failure.knownCause {
+    case .dns:
+      reason = "DNS has no usable address for the name"
+      nextStep = "point an A record at the cluster" + retry
+    case .port80:
+      reason = "the ACME server cannot reach port 80 of \(address)"
+      nextStep = "open or forward port 80, or correct the DNS record if that address is not the cluster's" + retry
+    case .wrongServer:
+      reason = "DNS leads to another web server, which answers at \(address)"
+      nextStep = "point every A and AAAA record, and any port forwarding, at the cluster" + retry
+    case .caa:
+      reason = "a CAA record in DNS forbids this authority"
+      nextStep = "change the CAA record" + retry
+    case .nameRejected:
+      reason = "the ACME server does not issue for this name"
+      nextStep = "use a name in a public domain, or 'warren certificate import'"
+    case .rateLimited:
+      reason = "the ACME server reports a rate limit"
+      nextStep = "wait for the next attempt"
+    case .acmeServer:
+      reason = "the leader cannot reach the ACME server, or does not trust it"
+      nextStep = "check the leader's network and clock, --acme-server and --acme-ca" + retry
+    case .account, .unregistered:
+      reason = "the ACME server refuses the account"
+      nextStep = "run 'warren ingress enable' with another --email or --acme-server"
+    case .dnsProvider:
+      reason = "DNS provider \(certificate.dns?.provider ?? "") did not create the record"
+      nextStep = "check the provider's code, and its variables in secret \(secret)" + retry
+    case .dnsRecord:
+      reason = "the challenge's TXT record did not appear in DNS"
+      nextStep = "check that the provider hosts the zone, and --dns-resolver" + retry
+    case .secret:
+      reason = "secret \(secret) has no usable credentials"
+      nextStep = "warren secret update \(secret)"
+    case .legoMissing:
+      reason = "lego is not installed on the leader"
+      nextStep = "on every manager: apt-get install lego"
+    case .interrupted:
+      reason = "it was interrupted"
+      nextStep = "check that the cluster keeps its leader" + retry
+    case .other:
+      reason = "lego reported an error"
+      nextStep = "correct what 'warren status' quotes" + retry
+    }
+    summary = "the order of certificate \(certificate.name) failed: \(reason)"
+  }
+}
+
+extension OrderPlanner {
+  /// Nil if the name is about to get an automatic certificate.
+  package func problem(ofUncovered name: String) -> CertificateProblem? {
+    let isWildcard = HostName.isWildcard(name)
+    guard isWildcard || view.certificates.count >= Self.mostCertificates else { return nil }
+    let reason = isWildcard ? "a wildcard needs a DNS provider" : "the limit is \(Self.mostCertificates) certificates"
+    return CertificateProblem(
+      kind: "certificate-missing", summary: "\(name) has no certificate: \(reason)",
+      nextStep: isWildcard ? "warren certificate add '\(name)' --dns PROVIDER --secret NAME" : "delete unused ones")
+  }
+}
+
+extension IngressCertificate {
+  /// Its name in a shell command.
+  var argument: String { HostName.isWildcard(name) ? "'\(name)'" : name }
+}

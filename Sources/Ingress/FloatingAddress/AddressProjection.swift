@@ -1,0 +1,26 @@
+package import ClusterModel
+package import ClusterStore
+
+/// Which nodes may hold the floating address, and which one does.
+package enum AddressProjection {
+  /// The plan of a node that has a proxy.
+  ///
+  /// Every worker on the LAN is a peer, even one that is down or has no proxy. So the holder already advertises to a
+  /// node whose keepalived starts, whether or not a manager is in reach then.
+  static func addressRecords(of id: NodeID, in view: StoreView) -> [IngressRecord] {
+    guard let address = view.cluster?.ingress?.address else { return [] }
+    let others = view.nodes.filter { $0.id != id && $0.roles.contains(.worker) }
+    let peers = others.flatMap { $0.description.underlay?.addresses ?? [] }.compactMap { IPv4Address($0) }
+      .filter { address.subnet.contains($0) && $0 != address.ip }
+    return [.address(AddressPlan(ip: address.ip, peers: Set(peers).sorted()))]
+  }
+
+  /// The nodes that are up and report this state for the current address, sorted.
+  package static func addressNodes(_ state: AddressStatus.State, in view: StoreView) -> [ClusterNode] {
+    view.nodes.filter { $0.state == .ready && addressState(of: $0, in: view) == state }.sorted { $0.id < $1.id }
+  }
+
+  package static func addressState(of node: ClusterNode, in view: StoreView) -> AddressStatus.State? {
+    node.description.floatingAddress.flatMap { $0.ip == view.cluster?.ingress?.address?.ip ? $0.state : nil }
+  }
+}

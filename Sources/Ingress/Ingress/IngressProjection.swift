@@ -1,0 +1,48 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+
+/// The ingress's part of the nodes' desired state. It is computed once for all nodes.
+package struct IngressProjection {
+  package private(set) var reach = IngressReach()
+  private var nodes: Set<NodeID> = []
+  private var proxyNodes: Set<NodeID> = []
+  private var shared: [IngressRecord] = []
+
+  package init(_ view: StoreView, sealer: SecretSealer) {
+    guard view.cluster?.ingress != nil, let proxy = view.ingressProxy else { return }
+    let published = view.publishedServices
+    reach = IngressReach(published, proxy: proxy.id)
+    // A node that was down may still run the proxy that the managers gave up. It must not lose its certificates.
+    let eligible = view.workers(matching: proxy.spec.task.placement.constraints).filter {
+      $0.availability == .active && $0.description.featureLevel >= .availability
+    }
+    proxyNodes = view.ingressNodes
+    nodes = proxyNodes.union(eligible.map(\.id))
+    shared =
+      published.compactMap(\.route).map(IngressRecord.route)
+      + CertificateQueries.certificateRecords(sealer: sealer, in: view)
+  }
+
+  package func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
+    (nodes.contains(node) ? shared : [])
+      + (proxyNodes.contains(node) ? AddressProjection.addressRecords(of: node, in: view) : [])
+  }
+}
+
+extension StoreChange {
+  /// False for most changes of tasks, which are by far the most frequent.
+  package func affectsIngress(in view: StoreView) -> Bool {
+    guard case .task(let old, let new) = self, let task = new ?? old else { return true }
+    if task.spec.isIngressProxy { return true }
+    // The evident port may be that of the image.
+    if old?.status.exposedPorts == new?.status.exposedPorts, old?.status.isServing == new?.status.isServing {
+      return false
+    }
+    return view.service(task.serviceID)?.spec.mayBePublished == true
+  }
+}
+
+extension ServiceSpec {
+  var mayBePublished: Bool { !https.isEmpty || labels.keys.contains { $0.lowercased() == "traefik.enable" } }
+}

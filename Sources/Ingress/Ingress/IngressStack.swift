@@ -1,0 +1,118 @@
+package import ClusterModel
+import FoundationEssentials
+import WarrenAPI
+
+/// The proxy's stack, as a spec and as the Compose file that makes the same spec.
+package struct IngressStack {
+  package static let labels = [ServiceSpec.stackLabel: IngressProxy.stack]
+  package static let network = "\(IngressProxy.stack)_default"
+
+  private static let arguments = [
+    "--global.checkNewVersion=false",
+    "--log.noColor=true",
+    "--ping.manualRouting=true",
+    "--entrypoints.web.address=:80",
+    "--entrypoints.web.allowACMEByPass=true",
+    "--entrypoints.websecure.address=:443",
+    "--entrypoints.websecure.asDefault=true",
+    "--entrypoints.websecure.http.tls=true",
+    // The default ends an upload after 60 s.
+    "--entrypoints.websecure.transport.respondingTimeouts.readTimeout=1h",
+    // A virtual IP picks a task for each connection. A reused one would stay with a task that is stopping or dead.
+    "--serversTransport.maxIdleConnsPerHost=-1",
+    "--serversTransport.forwardingTimeouts.dialTimeout=2s",
+    "--providers.providersThrottleDuration=500ms",
+    IngressProxy.fileProviderArgument,
+    "--providers.swarm.endpoint=unix://\(IngressProxy.directory)/docker.sock",
+    "--providers.swarm.refreshSeconds=2",
+    // Matches nothing. The default would publish a service without a rule under its own name.
+    "--providers.swarm.defaultRule=ClientIP(`0.0.0.0`)",
+  ]
+
+  /// With one connection for each request, the ports in TIME_WAIT would run out at about 470 requests a second.
+  private static let sysctl = "net.ipv4.tcp_tw_reuse=1"
+
+  package private(set) var spec: ServiceSpec
+
+  /// - Parameter deployed: the proxy as it is. Its image, arguments, environment, ports and constraints are kept.
+  package init(following deployed: ServiceSpec? = nil) {
+    var container = ContainerSpec(image: deployed?.task.container.image ?? IngressProxy.defaultImage)
+    container.args = deployed?.task.container.args ?? Self.arguments
+    container.env = deployed?.task.container.env ?? []
+    container.labels = Self.labels
+    container.user = "\(IngressProxy.user):\(IngressProxy.user)"
+    container.readOnly = true
+    container.capDrop = ["ALL"]
+    // For middlewares that buffer.
+    container.mounts = [Mount(kind: .tmpfs, target: "/tmp")]
+    container.options.sysctls = [Self.sysctl]
+    // Traefik gives open requests 10 s.
+    container.stopGrace = .seconds(15)
+    var task = TaskSpec(container: container)
+    task.networks = [NetworkAttachment(name: Self.network)]
+    task.networkAliases = ["proxy"]
+    task.ports = deployed?.task.ports ?? [80, 443].map { PublishedPort(hostPort: $0, containerPort: $0) }
+    task.placement.constraints = deployed?.task.placement.constraints ?? []
+    task.readiness = HealthCheck(.http(port: 80, path: IngressProxy.healthPath))
+    task.readiness?.startPeriod = .seconds(60)
+    task.liveness = task.readiness
+    spec = ServiceSpec(name: IngressProxy.service, mode: .global, task: task)
+    spec.labels = Self.labels
+  }
+
+  /// - Parameter deployed: nil for the file that `enable` would deploy.
+  package static func composeFile(of deployed: ServiceSpec?) throws -> String {
+    let stack = IngressStack(following: deployed)
+    let differences = try SpecFields.differences(stack.spec, deployed ?? stack.spec)
+    let notes = differences.map { "# Changed in the running proxy, but not in this file: \($0)\n" }
+    return try notes.joined() + stack.composeFile()
+  }
+
+  private func composeFile() throws -> String {
+    let container = spec.task.container
+    return """
+      name: \(IngressProxy.stack)
+      services:
+        proxy:
+          image: \(try Self.scalar(container.image))
+          command:\(try Self.list(container.args, indent: 6))
+          environment:\(try Self.list(container.env, indent: 6))
+          ports:\(try spec.task.ports.map(Self.item).joined())
+          user: "\(container.user)"
+          read_only: true
+          cap_drop: [ALL]
+          tmpfs: [/tmp]
+          sysctls: [\(Self.sysctl)]
+          stop_grace_period: 15s
+          x-warren:
+            readiness: http://:80\(IngressProxy.healthPath)
+            readiness_start_period: 60s
+            liveness: http://:80\(IngressProxy.healthPath)
+            liveness_start_period: 60s
+          deploy:
+            mode: global
+            placement:
+              constraints:\(try Self.list(spec.task.placement.constraints, indent: 10))
+
+      """
+  }
+
+  private static func item(for port: PublishedPort) throws -> String {
+    var fields = ["target: \(port.containerPort)"]
+    if !port.isAssigned { fields.append("published: \(port.hostPort)") }
+    if port.transport == .udp { fields.append("protocol: udp") }
+    if !port.hostIP.isEmpty { fields.append("host_ip: \(try scalar(port.hostIP))") }
+    return "\n      - {\(fields.joined(separator: ", ")), mode: \(port.isMesh ? "ingress" : "host")}"
+  }
+
+  private static func list(_ items: [String], indent: Int) throws -> String {
+    items.isEmpty ? " []" : try items.map { "\n\(String(repeating: " ", count: indent))- \(try scalar($0))" }.joined()
+  }
+
+  /// A JSON string is a YAML string. Compose would expand a single `$`.
+  private static func scalar(_ text: String) throws -> String {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = .withoutEscapingSlashes
+    return String(decoding: try encoder.encode(text.replacing("$", with: "$$")), as: UTF8.self)
+  }
+}

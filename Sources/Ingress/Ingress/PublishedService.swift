@@ -1,0 +1,103 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+
+/// A service that asks the ingress for routes, with `https` or with Traefik's labels.
+struct PublishedService {
+  /// What only one service may have.
+  enum Claim: Hashable, Comparable, CustomStringConvertible {
+    /// See `TraefikRule.condition`.
+    case host(String, condition: String)
+    case definition(String)
+    /// Services may share one if they define it alike.
+    case middleware(String, options: String)
+
+    /// Equal for all claims that may conflict.
+    var subject: Claim { if case .middleware(let prefix, _) = self { .definition(prefix) } else { self } }
+
+    func conflicts(with other: Claim) -> Bool {
+      if case .middleware = self { subject == other.subject && self != other } else { self == other }
+    }
+
+    var description: String {
+      switch self {
+      case .host(let name, let condition): "host name \(name)\(condition.isEmpty ? "" : " with this rule")"
+      case .definition(let prefix), .middleware(let prefix, _): "the name in the labels \(prefix.quoted)"
+      }
+    }
+  }
+
+  let service: ClusterService
+  let labels: TraefikLabels?
+  /// Whose virtual IP leads to it: itself, or the service whose network namespace it shares.
+  let backend: ClusterService?
+  /// The ports on which it may serve HTTP; nil until a task has reported those of its image.
+  let candidatePorts: [UInt16]?
+
+  init(_ service: ClusterService, labels: TraefikLabels?, in view: StoreView) {
+    self.service = service
+    self.labels = labels
+    let task = service.spec.task
+    backend = task.network == .none ? view.service(named: task.networkOf) : service
+    candidatePorts = task.declaredHTTPPorts ?? Self.imagePorts(of: service, in: view)
+  }
+
+  var name: String { service.spec.name }
+
+  var evidentPort: UInt16? { candidatePorts?.count == 1 ? candidatePorts?.first : nil }
+
+  /// For labels that name no port.
+  var labelPort: UInt16? { names.map(\.port).first { $0 > 0 } ?? evidentPort }
+
+  var claims: Set<Claim> {
+    let routers = labels?.routers.filter(\.isServed) ?? []
+    return Set(service.spec.https.map { Claim.host($0.host, condition: "") })
+      .union(routers.flatMap { router in router.rule.hosts.map { .host($0, condition: router.rule.condition) } })
+      .union(labels?.definitions.map(Claim.definition) ?? [])
+      .union(labels?.middlewares.map { .middleware($0, options: labels?.options(ofMiddleware: $0) ?? "") } ?? [])
+  }
+
+  /// Its `https`, with the evident port where it names none.
+  var names: [HTTPSName] { service.spec.https.map { $0.port > 0 ? $0 : .init(host: $0.host, port: evidentPort ?? 0) } }
+
+  var route: IngressRoute? {
+    guard let address = backend?.virtualIP else { return nil }
+    var route = IngressRoute(id: service.id, name: name, virtualIP: address)
+    route.hosts = names
+    route.labels = labels?.adapted(for: service.id, port: labelPort) ?? [:]
+    return route
+  }
+
+  /// Why no port is evident; nil when one is, or may yet be.
+  var portProblem: String? {
+    guard let ports = candidatePorts, ports.count != 1 else { return nil }
+    return ports.isEmpty ? "the service exposes no HTTP port" : "the service has the ports \(ports.abridgedList)"
+  }
+
+  /// Tasks that serve come first, so that a new image that never gets ready does not move the route.
+  private static func imagePorts(of service: ClusterService, in view: StoreView) -> [UInt16]? {
+    let created = view.tasks(ofService: service.id).filter {
+      $0.status.state == .running || !$0.status.exposedPorts.isEmpty
+    }
+    let rank = { (task: ClusterTask) in
+      (task.status.isServing ? 1 : 0, task.revision == service.revision ? 1 : 0, task.revision)
+    }
+    return created.max { rank($0) < rank($1) }?.status.exposedPorts.compactMap(ExposedPort.init).httpPorts
+  }
+}
+
+extension TaskSpec {
+  /// Those of `expose`, or else those of `ports`; nil when it has neither.
+  var declaredHTTPPorts: [UInt16]? {
+    let published = ports.map { ExposedPort(number: $0.containerPort, transport: $0.transport) }
+    return [container.options.exposedPorts.compactMap(ExposedPort.init), published].map(\.httpPorts)
+      .first { !$0.isEmpty }
+  }
+}
+
+extension [ExposedPort] {
+  /// Many web applications also expose SSH or HTTPS.
+  fileprivate var httpPorts: [UInt16] {
+    Set(filter { $0.transport == "tcp" }.map(\.number)).subtracting([0, 22, 443]).sorted()
+  }
+}

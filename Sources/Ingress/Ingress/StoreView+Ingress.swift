@@ -1,0 +1,119 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+extension StoreView {
+  package var ingressProxy: ClusterService? {
+    service(named: IngressProxy.service).flatMap { $0.spec.task.isIngressProxy && !$0.deleting ? $0 : nil }
+  }
+
+  /// The nodes with a proxy task that has not ended.
+  package var ingressNodes: Set<NodeID> {
+    guard let proxy = ingressProxy else { return [] }
+    return Set(tasks(ofService: proxy.id).filter { $0.isPlaced && !$0.status.state.isTerminal }.compactMap(\.nodeID))
+  }
+
+  /// With the image and constraints that the proxy has now, for example after a rollback of its stack.
+  package var ingressSettings: IngressSettings? {
+    guard var settings = cluster?.ingress else { return nil }
+    guard let task = ingressProxy?.spec.task else { return settings }
+    settings.image = task.container.image
+    settings.constraints = task.placement.constraints
+    return settings
+  }
+
+  /// The names that need a certificate: those of `declaredHosts` that have a route. Empty while the ingress is off.
+  package var ingressHosts: [IngressHost] { cluster?.ingress == nil ? [] : declaredHosts.filter(\.needsCertificate) }
+
+  /// One entry for each host name and service, sorted.
+  package var declaredHosts: [IngressHost] { IngressHost.list(publishedServices) }
+
+  /// Sorted by name. Labels count only while the ingress is on. If another Traefik reaches the service, only those for
+  /// its `https` names do.
+  var publishedServices: [PublishedService] {
+    let proxy = cluster?.ingress == nil ? nil : ingressProxy
+    let entryPoints = proxy?.spec.task.container.entryPoints ?? []
+    let foreign = servicesOfOtherTraefiks
+    return services.compactMap { service in
+      if service.deleting { return nil }
+      let https = service.spec.https
+      var labels = proxy == nil ? nil : TraefikLabels(service.spec.labels, https: https, entryPoints: entryPoints)
+      if foreign[service.spec.name] != nil {
+        if https.isEmpty { return nil }
+        labels?.keepRouters(for: https)
+      }
+      return labels == nil && https.isEmpty ? nil : PublishedService(service, labels: labels, in: self)
+    }.sorted { $0.name < $1.name }
+  }
+
+  /// For the name of each service with labels, that of a user's Traefik which reaches it. Empty without the ingress.
+  var servicesOfOtherTraefiks: [String: String] {
+    let others = cluster?.ingress == nil ? [] : services.map(\.spec).filter(\.task.isOtherTraefik)
+    if others.isEmpty { return [:] }
+    var result: [String: String] = [:]
+    for spec in services.map(\.spec) where TraefikLabels(spec.labels, https: spec.https, entryPoints: []) != nil {
+      let networks = Set((service(named: spec.task.networkOf)?.spec ?? spec).task.memberships.map(\.name))
+      // The host's network reaches the tasks of all networks.
+      let near = others.filter {
+        $0.task.network == .host || !networks.isDisjoint(with: $0.task.memberships.map(\.name))
+      }
+      result[spec.name] = near.map(\.name).min()
+    }
+    return result
+  }
+
+  /// What is wrong with the ingress as a whole.
+  package var ingressProblems: [String] {
+    guard cluster?.ingress != nil, let proxy = ingressProxy else { return [IngressHost.offProblem] }
+    let tasks = tasks(ofService: proxy.id).filter { $0.desiredState == .running }
+    let nodes = workers(matching: proxy.spec.task.placement.constraints).filter { $0.availability == .active }
+    if nodes.isEmpty { return ["no active worker meets the proxy's constraints; see: warren ingress config"] }
+    let faults = nodes.compactMap { node -> String? in
+      let own = tasks.filter { $0.nodeID == node.id }
+      if node.state != .ready { return "node \(node.id) is \(node.state), so its proxy is off or has old routes" }
+      if own.contains(where: \.status.isServing) { return nil }
+      if node.description.featureLevel < .availability { return "node \(node.id) has no proxy; upgrade Warren there" }
+      let reason = own.map(\.status.message).first { !$0.isEmpty } ?? "see: warren service ps \(proxy.spec.name)"
+      return "the proxy on node \(node.id) is not ready; \(reason)"
+    }
+    let left = Dictionary(grouping: servicesOfOtherTraefiks, by: \.value).map {
+      "the labels of \($0.value.map(\.key).abridgedList) are left to the Traefik of service \($0.key)"
+    }
+    return faults + left.sorted()
+  }
+
+  /// Why requests for the name fail, apart from its certificate.
+  package func problem(of host: IngressHost) -> String? {
+    guard cluster?.ingress != nil, let proxy = ingressProxy else { return IngressHost.offProblem }
+    if !host.problem.isEmpty { return host.problem }
+    let idle = [proxy, service(named: host.service)].compactMap(\.self).first { service in
+      !tasks(ofService: service.id).contains { $0.status.isServing && $0.nodeID.flatMap(node)?.state == .ready }
+    }
+    return idle.map { "service \($0.spec.name) has no ready task; see: warren service ps \($0.spec.name)" }
+  }
+
+  package func workers(matching constraints: [String]) -> [ClusterNode] {
+    let parsed = constraints.compactMap { try? Constraint(parsing: $0) }
+    return nodes.filter { node in node.roles.contains(.worker) && parsed.allSatisfy { $0.matches(node) } }
+      .sorted { $0.id < $1.id }
+  }
+}
+
+extension TaskSpec {
+  fileprivate var isOtherTraefik: Bool {
+    if isIngressProxy { return false }
+    let name = container.image.split(separator: "/").last?.prefix { $0 != ":" && $0 != "@" } ?? ""
+    if name == "traefik" || usesDockerAPI && name.contains("traefik") { return true }
+    return container.args.contains { $0.hasPrefix("--providers.docker") || $0.hasPrefix("--providers.swarm") }
+      || container.env.contains { $0.hasPrefix("TRAEFIK_PROVIDERS_") }
+      || (container.mounts.map(\.target) + container.configs.map(\.target)).contains { $0.hasPrefix("/etc/traefik") }
+  }
+}
+
+extension ContainerSpec {
+  /// Those that Traefik's arguments define. A user may have added some.
+  fileprivate var entryPoints: Set<String> {
+    let keys = args.map { $0.lowercased().split(separator: ".") }
+    return Set(keys.filter { $0.count > 2 && $0[0] == "--entrypoints" }.map { String($0[1]) })
+  }
+}

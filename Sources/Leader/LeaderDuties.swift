@@ -1,0 +1,156 @@
+package import ClusterModel
+package import ClusterStore
+package import Conditions
+package import Consensus
+import DataRules
+package import Dispatching
+import Ingress
+import Lego
+package import Logging
+package import ManagerCore
+import NIOConcurrencyHelpers
+import NodeMembership
+package import Protection
+import ServiceLifecycle
+import Stacks
+
+/// What only the leader does: it tells workers what to run, decides what runs where, and sees to the managers. Begun anew with each
+/// leadership, so that nothing of an earlier one is left.
+package final class LeaderDuties: Service {
+  private let store: ClusterStore
+  private let log: RaftMember
+  private let downAfter: Duration
+  private let now: @Sendable () -> Timestamp
+  private let sealer: SecretSealer
+  private let logger: Logger
+  private let lego = Lego()
+  private let current = NIOLockedValueBox<Dispatcher?>(nil)
+  private let nodes = NIOLockedValueBox(VolumeCopier { _ in nil })
+  private let backups = NIOLockedValueBox<BackupContext?>(nil)
+  private let imageProvider = NIOLockedValueBox<ImageProvider>({ _, _ in })
+  package let activity = OperationActivity()
+  package let conditionReader: ConditionReader
+  package let alertSender: AlertSender
+
+  /// - Parameter downAfter: how long a node may be silent before it counts as down.
+  package init(
+    store: ClusterStore, log: RaftMember, downAfter: Duration = .seconds(10), sealer: SecretSealer,
+    alertTransport: any AlertTransport, now: @escaping @Sendable () -> Timestamp, logger: Logger
+  ) {
+    self.store = store
+    self.log = log
+    self.downAfter = downAfter
+    self.sealer = sealer
+    self.now = now
+    self.logger = logger
+    conditionReader = ConditionReader(store: store) { log.overview }
+    alertSender = AlertSender(sealer: sealer, transport: alertTransport)
+  }
+
+  /// Gives operations their way to the nodes. Call it before `run`.
+  package func attach(to nodes: VolumeCopier) { self.nodes.withLockedValue { $0 = nodes } }
+  package func attach(_ backups: BackupContext) { self.backups.withLockedValue { $0 = backups } }
+  package func attach(images: @escaping ImageProvider) { imageProvider.withLockedValue { $0 = images } }
+
+  /// Nil while this manager does not lead.
+  package var activeDispatcher: Dispatcher? { current.withLockedValue { $0 } }
+
+  /// Returns once a leadership that has begun is taken up here.
+  /// - Throws: `unavailable` when that takes long, or is over.
+  package func begun() async throws {
+    let deadline = ContinuousClock.now + .seconds(2)
+    // Looked at instead of waited for: it is a matter of a few milliseconds, once in a term.
+    while activeDispatcher == nil, ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
+    _ = try dispatcher()
+  }
+
+  /// - Throws: `unavailable` while this manager does not lead.
+  package func dispatcher() throws(WarrenError) -> Dispatcher {
+    if let dispatcher = activeDispatcher { return dispatcher }
+    throw WarrenError(.unavailable, "this manager does not lead now; workers' sessions are with the one that does; try again")
+  }
+
+  /// Until cancelled or shut down.
+  package func run() async throws {
+    await cancelWhenGracefulShutdown {
+      var duties: Task<Void, Never>?
+      for await leadership in self.log.leadershipChanges() {
+        // One after the other: what an earlier term began must be over.
+        duties?.cancel()
+        await duties?.value
+        duties = leadership.isLeader ? Task { await self.serve(leadership) } : nil
+      }
+      duties?.cancel()
+      await duties?.value
+      // A log that failed says why by itself; whoever returned before it did would be taken for the reason.
+      try? await gracefulShutdown()
+    }
+  }
+
+  private func serve(_ leadership: Leadership) async {
+    logger.notice("leadership.begun", metadata: ["term": "\(leadership.term)"])
+    let grantor = LeaderGrantor(store: store) { [log] in
+      _ = try await log.readBarrier()
+      // A barrier also succeeds on a follower.
+      let now = log.leadership
+      guard now.isLeader, now.term == leadership.term else {
+        throw WarrenError(.unavailable, "the leader changed; retry the request")
+      }
+    }
+    let failures = conditionReader.loopFailures
+    defer { failures.removeAll() }
+    let loops = LoopContext(store: store, term: leadership.term, failures: failures, logger: logger)
+    let dispatcher = Dispatcher(
+      store: store, term: leadership.term, downAfter: downAfter, sealer: sealer, grantor: grantor, failures: failures,
+      reportBackups: { records, node in
+        try await loops.store.update(in: loops.term) { try BackupReports.store(records, from: node, in: &$0) }
+      }, logger: logger)
+    let control = ControlLoops(store: store, term: leadership.term, now: now, failures: failures, logger: logger)
+    let members = MemberLoop(loops: loops, log: log, downAfter: downAfter)
+    let certificates = CertificateLoop(loops: loops, sealer: sealer, client: lego) { await dispatcher.connectedNodes }
+    let credentials = CredentialSealing(loops: loops, sealer: sealer)
+    let leases = LeaderLeases(store: store, grantor: grantor, nodes: nodes.withLockedValue { $0 }) {
+      await dispatcher.sessionAge(of: $0)
+    }
+    let context = OperationContext(
+      store: store, term: leadership.term, nodes: nodes.withLockedValue { $0 }, activity: activity, sealer: sealer)
+    let performer = OperationDispatch(
+      context: context, backups: RestoreSources(sealer: sealer), revokeLeases: leases.revoke)
+    let failovers = FailoverLoop(
+      context: context, leaseObstacle: leases.obstacle, obstacles: conditionReader.failoverObstacles, loops: loops)
+    let standbys = StandbyLoops(
+      loops: loops, nodes: context.nodes, sealer: sealer, monitor: conditionReader.replicas,
+      provideImage: imageProvider.withLockedValue { $0 })
+    let alerts = AlertLoop(
+      loops: loops, reader: conditionReader, sender: alertSender,
+      confirmQuorum: { [log] in _ = try await log.readBarrier() }, connected: { await dispatcher.connectedNodes })
+    current.withLockedValue { $0 = dispatcher }
+    await withDiscardingTaskGroup { group in
+      group.addTask { try? await dispatcher.run() }
+      group.addTask { try? await control.run() }
+      group.addTask { await members.run() }
+      group.addTask { await standbys.run() }
+      group.addTask { await certificates.run() }
+      group.addTask { await alerts.run() }
+      group.addTask { await failovers.run() }
+      group.addTask { await StackAdoption(loops: loops).run() }
+      group.addTask { await AuthorityRotation(loops: loops).run() }
+      group.addTask { await credentials.run() }
+      if let backups = backups.withLockedValue({ $0 }) {
+        group.addTask { await BackupLoops(context: backups, loops: loops).run() }
+      }
+      group.addTask { [store] in
+        // This also waits until the view has all that earlier leaders committed.
+        await LeaderLoop("unlock-volumes", in: loops, retryDelay: .seconds(1)).run {
+          try await store.update { try $0.unlockVolumes { $0.term != leadership.term } }
+          return .done
+        }
+        async let upkeep: Void = DataUpkeep(context: context, loops: loops).run()
+        await OperationRunner(context: context, performer: performer, loops: loops).run()
+        await upkeep
+      }
+    }
+    current.withLockedValue { if $0 === dispatcher { $0 = nil } }
+    logger.notice("leadership.ended", metadata: ["term": "\(leadership.term)"])
+  }
+}

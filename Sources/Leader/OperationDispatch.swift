@@ -1,0 +1,40 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import Protection
+import Stacks
+
+/// Hands each kind of operation to its feature.
+struct OperationDispatch: OperationPerformer {
+  let context: OperationContext
+  let backups: RestoreSources
+  let revokeLeases: @Sendable (StandbyGroup) async throws -> Void
+
+  func perform(_ operation: ClusterOperation) async throws {
+    let id = operation.id
+    switch operation.work {
+    case .moveVolume(let node, _): try await VolumeMover(context: context, id: id, requestedNode: node).moveVolume()
+    case .drainNode(let grace, _): try await VolumeMover(context: context, id: id).drainNode(grace: grace)
+    case .exportVolume: try await ExportStop.hold(operation, context)
+    case .importVolume: try await VolumeImporter.perform(operation, context)
+    case .deleteVolume: break
+    case .undeleteVolume(let request, _): try await VolumeUndeleter.perform(request, as: id, context)
+    case .deleteStack, .pruneStack: try await StackOperations.run(id, context)
+    case .restoreBackup(let request, _, _):
+      try await BackupRestorer(context: context, id: id, request: request, sources: backups).run()
+    case .failOver(let request, _):
+      try await FailoverRunner(context: context, id: id, request: request, revoke: revokeLeases).run()
+    }
+  }
+
+  func cleanUp(after id: OperationID) async throws {
+    try await context.settlePaths(of: id)
+    try await context.collectGarbage(of: id)
+  }
+
+  func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws {
+    try FailoverRunner.withdrawPromotion(of: &operation, in: &transaction)
+    try StackOperations.endDeletion(operation, in: &transaction)
+  }
+}

@@ -1,7 +1,0 @@
-import Consensus
-import Orchestration
-
-extension TransactionBudget {
-  /// Two thirds of the largest command: the estimate of a task's size is a little rough.
-  init() { self.init(bytes: maximumCommandSize * 2 / 3) }
-}

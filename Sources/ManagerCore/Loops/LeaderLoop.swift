@@ -1,0 +1,77 @@
+import ClusterModel
+package import ClusterStore
+package import Logging
+import Metrics
+
+/// Repeats a piece of the leader's work. It retries a pass that throws, and counts, logs and records the failure.
+package struct LeaderLoop: Sendable {
+  package enum Next {
+    case done
+    case again(after: Duration)
+  }
+
+  private let key: LoopFailures.Key
+  private let context: LoopContext
+  private let backoff: ExponentialBackoff
+  private let counter: Counter
+
+  /// - Parameters:
+  ///   - name: a label of the metric, so one of a fixed set.
+  ///   - subject: tells apart loops of one name that run at the same time.
+  ///   - retryDelay: a constant delay in place of the back-off, for work that a failover or a task waits for.
+  package init(_ name: String, of subject: String = "", in context: LoopContext, retryDelay: Duration? = nil) {
+    key = LoopFailures.Key(loop: name, subject: subject)
+    self.context = context
+    backoff = ExponentialBackoff((retryDelay ?? .seconds(2))...(retryDelay ?? .seconds(30)))
+    counter = Counter(label: "warren_leader_loop_failures_total", dimensions: [("loop", name)])
+  }
+
+  /// Runs passes, the first at once, until one is done or the task is cancelled.
+  /// - Parameter filter: with one, a loop that is done starts again after a matching change, until the store closes.
+  package func run(
+    wakingOn filter: StoreFilter? = nil, isolation: isolated (any Actor)? = #isolation,
+    _ pass: () async throws -> Next
+  ) async {
+    var delays = backoff
+    while !Task.isCancelled {
+      // Before the pass, so that a change during it is not missed.
+      let changes = filter.map { context.store.watch($0).changes }
+      var next: Next
+      do {
+        next = try await pass()
+        recordSuccess()
+        delays.reset()
+      } catch {
+        recordFailure(error)
+        next = .again(after: delays.next())
+      }
+      switch next {
+      case .again(.zero): continue
+      case .again(let delay): try? await context.clock.sleep(for: delay)
+      // A watch throws when it has lost changes, which calls for a pass too.
+      case .done: guard let changes, (try? await changes.nextBatch())?.isEmpty != true else { return }
+      }
+    }
+  }
+
+  /// `run` calls this and `recordSuccess`. Work that has its own timers calls them itself.
+  package func recordFailure(_ error: any Error, metadata: Logger.Metadata = [:]) {
+    if Task.isCancelled { return }
+    counter.increment()
+    guard let count = context.failures.add(error, to: key, in: context) else { return }
+    var fields = fields(failures: count).merging(metadata) { $1 }
+    fields["reason"] = "\(error)"
+    context.logger.warning("loop.failed", metadata: fields)
+  }
+
+  package func recordSuccess() {
+    guard let streak = context.failures.remove(key) else { return }
+    context.logger.notice("loop.recovered", metadata: fields(failures: streak.count))
+  }
+
+  private func fields(failures: Int) -> Logger.Metadata {
+    var fields: Logger.Metadata = ["loop": "\(key.loop)", "failures": "\(failures)"]
+    if !key.subject.isEmpty { fields["of"] = "\(key.subject)" }
+    return fields
+  }
+}

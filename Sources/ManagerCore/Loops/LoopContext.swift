@@ -1,0 +1,23 @@
+package import ClusterStore
+package import Logging
+
+/// What the loops of one leadership share.
+package struct LoopContext: Sendable {
+  package let store: ClusterStore
+  /// Writes in it are refused once the leader is deposed.
+  package var term: UInt64?
+  package var clock: any Clock<Duration> = .continuous
+  var failures = LoopFailures()
+  package let logger: Logger
+
+  package init(
+    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous,
+    failures: LoopFailures = LoopFailures(), logger: Logger
+  ) {
+    self.store = store
+    self.term = term
+    self.clock = clock
+    self.failures = failures
+    self.logger = logger
+  }
+}

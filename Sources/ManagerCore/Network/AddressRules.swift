@@ -1,0 +1,104 @@
+package import ClusterModel
+package import ClusterStore
+import Consensus
+import Orchestration
+
+/// Stores what `AddressAllocator` decides.
+package enum AddressRules {
+  /// Turns the cluster network on if nothing is in the way, and gives nodes their blocks and lanes.
+  package static func admitNodesToNetwork(in transaction: inout StoreTransaction) throws {
+    if transaction.view.cluster?.range == nil {
+      guard transaction.view.nodes.contains(where: { $0.description.underlay != nil }),
+        let range = try? availableRange(in: transaction.view)
+      else {
+        return
+      }
+      try transaction.raiseFeatureLevel(to: .networks)
+      guard var cluster = transaction.view.cluster else { return }
+      (cluster.range, cluster.requestedRange) = (range, nil)
+      try transaction.put(cluster)
+    }
+    guard let range = transaction.view.cluster?.range else { return }
+    var allocator = AddressAllocator(range: range, nodes: transaction.view.nodes)
+    for stored in transaction.view.nodes.sorted(by: { $0.id < $1.id }) {
+      var node = stored
+      allocator.admit(&node)
+      if node.blocks != stored.blocks || node.relayLane != stored.relayLane { try transaction.put(node) }
+    }
+  }
+
+  /// Gives an address to every task that has just been placed. Services and tasks from before the network was on get
+  /// theirs too, as many as fit.
+  /// - Returns: whether some of those are left.
+  package static func assignAddresses(services: [ServiceID], in transaction: inout StoreTransaction) throws -> Bool {
+    guard let range = transaction.view.cluster?.range else { return false }
+    var budget = TransactionBudget(bytes: maximumCommandSize / 8)
+    let needy = transaction.view.tasks.filter {
+      $0.address == nil && $0.isPlaced && !$0.status.state.isTerminal && $0.spec.network != .none
+    }
+    var allocator = AddressAllocator(range: range, nodes: transaction.view.nodes)
+    for (id, tasks) in Dictionary(grouping: needy, by: \.nodeID) {
+      guard let stored = id.flatMap(transaction.view.node), !stored.blocks.isEmpty else { continue }
+      var node = stored
+      var taken = Set(
+        transaction.view.tasks(onNode: node.id).filter { !$0.status.state.isTerminal }.compactMap(\.address))
+      for var task in tasks where transaction.hasChanged(task) || budget.take(task) {
+        guard let address = allocator.address(for: task, on: &node, taken: taken) else { break }
+        taken.insert(address)
+        task.address = address
+        try transaction.put(task)
+      }
+      if node.blocks != stored.blocks { try transaction.put(node) }
+    }
+    for id in services {
+      guard var service = transaction.view.service(id), service.virtualIP == nil,
+        let address = freeVirtualIP(for: id, in: transaction.view)
+      else {
+        continue
+      }
+      guard budget.take(service) else { break }
+      service.virtualIP = address
+      try transaction.put(service)
+    }
+    return budget.isExhausted
+  }
+
+  /// The cluster's range, or the one that it is about to get.
+  /// - Throws: `failedPrecondition` saying why the cluster network is off.
+  package static func availableRange(in view: StoreView) throws(WarrenError) -> ClusterRange {
+    if let range = view.cluster?.range { return range }
+    try FeatureLevel.networks.require(ofManagersAmong: view.nodes)
+    return try AddressAllocator.chooseRange(requested: view.cluster?.requestedRange, nodes: view.nodes)
+  }
+
+  /// Why a worker is outside the cluster network; nil when it is inside.
+  package static func networkProblem(of node: ClusterNode, in view: StoreView) -> String? {
+    guard node.blocks.isEmpty, node.roles.contains(.worker), node.state == .ready else { return nil }
+    do {
+      let range = try availableRange(in: view)
+      if let obstacle = AddressAllocator(range: range, nodes: view.nodes).obstacle(for: node) { return obstacle }
+      return view.nodes.reduce(0) { $0 + $1.blocks.count } < range.blocks.count
+        ? nil : "the cluster range \(range) has no free block; remove a node"
+    } catch { return error.message }
+  }
+
+  /// What a joining node is told if it uses addresses of the cluster's range.
+  package static func clashNote(for node: ClusterNode, in view: StoreView) -> String? {
+    guard let range = view.cluster?.range, let underlay = node.description.underlay else { return nil }
+    if let obstacle = AddressAllocator(range: range, nodes: view.nodes).obstacle(for: node) {
+      return "node \(node.id) stays outside the cluster network: \(obstacle)"
+    }
+    guard let host = underlay.remoteHosts.first(where: range.subnet.contains) else { return nil }
+    return "this machine uses \(host), which is in the cluster range \(range); the cluster avoids that address, "
+      + "but hides any other host whose address it hands out"
+  }
+
+  /// Nil while the network is off, and when all are taken.
+  static func freeVirtualIP(for id: ServiceID, in view: StoreView) -> IPv4Address? {
+    guard let range = view.cluster?.range else { return nil }
+    return AddressAllocator.virtualIP(for: id, in: range) { address in
+      view.service(withVirtualIP: address) != nil
+        || view.nodes.contains { $0.description.underlay?.remoteHosts.contains(address) == true }
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package import ClusterModel
+import NIOConcurrencyHelpers
+
+/// How far the copy of a volume is.
+package struct CopyProgress: Sendable, Equatable {
+  /// For people: `copying pgdata`.
+  package var step: String
+  package var doneBytes: Int64 = 0
+  /// An estimate; 0 when it is not known.
+  package var totalBytes: Int64 = 0
+
+  package init(_ step: String, done: Int64 = 0, of total: Int64 = 0) {
+    self.step = step
+    doneBytes = done
+    totalBytes = total
+  }
+}
+
+/// What the leader's operations and its API calls share in memory. It changes too often to be written to the log.
+package final class OperationActivity: Sendable {
+  /// The work of an operation that reads from its client's call.
+  package typealias Upload = @Sendable (OperationContext) async throws -> Void
+
+  /// A client's claim on the stop of a volume's users.
+  private struct Lease {
+    let volume: String
+    let duration: Duration
+    var idle = Duration.zero
+  }
+
+  private struct State {
+    var progress: [OperationID: CopyProgress] = [:]
+    var uploads: [OperationID: Upload] = [:]
+    var leases: [String: Lease] = [:]
+    /// How the best of an export's clients has ended.
+    var exportResults: [OperationID: ClusterOperation.State] = [:]
+  }
+
+  private let state = NIOLockedValueBox(State())
+
+  package init() {}
+
+  package func progress(of id: OperationID) -> CopyProgress? { state.withLockedValue { $0.progress[id] } }
+
+  package func report(_ progress: CopyProgress?, of id: OperationID) {
+    state.withLockedValue { $0.progress[id] = progress }
+  }
+
+  package func offer(_ upload: Upload?, for id: OperationID) { state.withLockedValue { $0.uploads[id] = upload } }
+
+  package func takeUpload(for id: OperationID) -> Upload? {
+    state.withLockedValue { $0.uploads.removeValue(forKey: id) }
+  }
+
+  package func grantLease(_ id: String, on volume: String, for duration: Duration) {
+    state.withLockedValue { $0.leases[id] = Lease(volume: volume, duration: duration) }
+  }
+
+  /// - Returns: false when it has expired.
+  @discardableResult
+  package func renewLease(_ id: String) -> Bool {
+    state.withLockedValue { state in
+      state.leases[id]?.idle = .zero
+      return state.leases[id] != nil
+    }
+  }
+
+  package func releaseLease(_ id: String) { state.withLockedValue { $0.leases[id] = nil } }
+
+  package func hasLeases(on volume: String) -> Bool {
+    state.withLockedValue { $0.leases.values.contains { $0.volume == volume } }
+  }
+
+  /// Lets time pass for a volume's leases, and drops those that expire.
+  package func ageLeases(on volume: String, by time: Duration) {
+    state.withLockedValue { state in
+      for (id, var lease) in state.leases where lease.volume == volume {
+        lease.idle += time
+        state.leases[id] = lease.idle < lease.duration ? lease : nil
+      }
+    }
+  }
+
+  package func recordExport(_ id: OperationID, as result: ClusterOperation.State) {
+    state.withLockedValue { if $0.exportResults[id] != .succeeded { $0.exportResults[id] = result } }
+  }
+
+  package func exportResult(of id: OperationID) -> ClusterOperation.State? {
+    state.withLockedValue { $0.exportResults[id] }
+  }
+
+  func forget(_ id: OperationID) {
+    state.withLockedValue { state in
+      state.progress[id] = nil
+      state.exportResults[id] = nil
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package import ClusterModel
+package import ClusterStore
+
+/// What an operation, and the call that starts it, work with during one leadership.
+package struct OperationContext: Sendable {
+  package let store: ClusterStore
+  package let term: UInt64
+  package let nodes: VolumeCopier
+  package let activity: OperationActivity
+  package let clock: any Clock<Duration>
+  package let sealer: SecretSealer
+
+  package init(
+    store: ClusterStore, term: UInt64, nodes: VolumeCopier, activity: OperationActivity,
+    clock: any Clock<Duration> = .continuous, sealer: SecretSealer = .unavailable
+  ) {
+    self.store = store
+    self.term = term
+    self.nodes = nodes
+    self.activity = activity
+    self.clock = clock
+    self.sealer = sealer
+  }
+
+  package static let leaderLost = WarrenError(
+    .unavailable, "the leader changed; the next one finishes or undoes the command; see: warren operation list")
+
+  /// For what no watch reports: sessions of nodes, and readers of exports.
+  package static let pollInterval = Duration.milliseconds(100)
+
+  /// A deposed leader's writes are refused.
+  package func update<Result: Sendable>(_ body: (inout StoreTransaction) throws -> Result) async throws -> Result {
+    try await store.update(in: term, body)
+  }
+
+  /// Also returns when the task is cancelled, or the store closes.
+  package func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
+    _ = await store.until([.operation]) { view in
+      view.operation(id).map { $0.isFinished || isReady($0) } ?? true
+    }
+  }
+
+  /// Waits for the operation's end.
+  /// - Throws: unless it has succeeded.
+  package func findings(of id: OperationID) async throws -> [Finding] {
+    await wait(for: id)
+    let operation = try store.view.findOperation(id.rawValue)
+    guard operation.isFinished else { throw Self.leaderLost }
+    try operation.requireSuccess()
+    return operation.findings
+  }
+
+  package func pause() async throws { try await clock.sleep(for: Self.pollInterval) }
+
+  /// Whether the node has no session, but is not yet known to be down. After a change of leader that is every node.
+  package func isReconnecting(_ node: NodeID) -> Bool {
+    !nodes.isConnected(node) && store.view.node(node)?.state == .ready
+  }
+}

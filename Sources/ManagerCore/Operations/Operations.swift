@@ -1,0 +1,123 @@
+package import ClusterModel
+package import ClusterStore
+
+/// The transactions that all kinds of operations share.
+package enum Operations {
+  /// Finished operations stay, so that a client that was away can read their result.
+  static let mostFinished = 50
+
+  @discardableResult
+  package static func start(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws
+    -> OperationID
+  {
+    // Counted apart, so that a prune of many volumes does not push out the result of a failover.
+    let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
+      .sorted { $0.meta.version > $1.meta.version }
+    // Later restores of lost data read its time limit.
+    let kept = transaction.view.firstRestoreOfLostData?.id
+    for old in finished.dropFirst(mostFinished) where old.id != kept { try transaction.remove(old) }
+    try transaction.put(operation)
+    return operation.id
+  }
+
+  /// A move or a switchover locks its volumes only after most of the copy.
+  package static func requireNone(copying names: [String], in view: StoreView) throws(WarrenError) {
+    guard let other = view.operation(copying: names) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the \(other.title) is under way; nothing was changed; "
+        + "wait for it, or stop it with 'warren operation cancel \(other.id)'")
+  }
+
+  /// Does nothing once the operation has committed its effect.
+  package static func cancel(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws {
+    guard operation.state == .running, operation.step != .cleaningUp else { return }
+    if operation.kind == .deleteStack {
+      throw WarrenError(
+        .failedPrecondition,
+        "the \(operation.title) cannot be cancelled, because its services are stopping; deploy it again afterwards")
+    }
+    // The replica may be used up, so only the switch leads to a running service.
+    if operation.isPromotion, !operation.copies.isEmpty, transaction.view.isReady(operation.targetNode) { return }
+    var operation = operation
+    operation.state = .cancelling
+    try transaction.put(operation)
+  }
+
+  /// Undoes the copy that is under way, if any: its volumes are unlocked, and what it has written is given up.
+  package static func abandonAttempt(of id: OperationID, in transaction: inout StoreTransaction) throws {
+    try transaction.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
+    try removeGroups(ofMove: id, in: &transaction)
+    guard var operation = transaction.view.operation(id), !operation.isPromotion else { return }
+    operation.garbage += operation.copies
+    operation.copies = []
+    if operation.step != .cleaningUp { operation.step = .waiting }
+    try transaction.put(operation)
+  }
+
+  /// The nodes then delete what is left of the copy.
+  package static func removeGroups(ofMove id: OperationID, in transaction: inout StoreTransaction) throws {
+    for group in transaction.view.standbyGroups where group.move == id { try transaction.remove(group) }
+  }
+
+  /// - Parameters:
+  ///   - error: what ended it early.
+  ///   - release: gives up what the operation holds in the store.
+  /// - Returns: false when it has been given more to do meanwhile.
+  static func finish(
+    _ id: OperationID, error: WarrenError?, in transaction: inout StoreTransaction,
+    release: (inout ClusterOperation, inout StoreTransaction) throws -> Void
+  ) throws -> Bool {
+    guard var operation = transaction.view.operation(id), !operation.isFinished else { return true }
+    let isCommitted = operation.step == .cleaningUp
+    if !isCommitted, operation.state == .cancelling {
+      operation.state = .cancelled
+    } else {
+      if !isCommitted, error == nil { return false }
+      if !isCommitted { operation.failure = error.map(ClusterOperation.Failure.init) }
+      operation.state = operation.failure == nil ? .succeeded : .failed
+    }
+    try release(&operation, &transaction)
+    try transaction.put(operation)
+    return true
+  }
+}
+
+extension StoreTransaction {
+  /// Changes an operation together with what it does, so that a cancellation is either before both or after both.
+  package mutating func advance(_ id: OperationID, _ change: (inout ClusterOperation) -> Void) throws {
+    guard var operation = view.operation(id), operation.state == .running else { throw CancellationError() }
+    change(&operation)
+    try put(operation)
+  }
+
+  package mutating func unlockVolumes(where isOver: (ClusterVolume.Transfer) -> Bool) throws {
+    for var volume in view.volumes where volume.transfer.map(isOver) == true {
+      volume.transfer = nil
+      try put(volume)
+    }
+  }
+}
+
+extension StoreView {
+  package func findOperation(_ id: String) throws(WarrenError) -> ClusterOperation {
+    if let operation = operation(OperationID(id)) { return operation }
+    throw WarrenError(.notFound, "operation \(id.quoted) does not exist; see: warren operation list")
+  }
+
+  package func unfinishedOperation(_ kind: ClusterOperation.Kind, of subject: String) -> ClusterOperation? {
+    operations.first { $0.kind == kind && $0.subject == subject && !$0.isFinished }
+  }
+
+  package func operation(copying names: [String], except own: OperationID? = nil) -> ClusterOperation? {
+    operations.first {
+      [.moveVolume, .drainNode, .failOver].contains($0.kind) && [.stopping, .copying].contains($0.step)
+        && !$0.isFinished && $0.id != own && $0.volumes.contains(where: names.contains)
+    }
+  }
+
+  /// The operation that `cluster restore --from` has started.
+  package var firstRestoreOfLostData: ClusterOperation? {
+    operations.first { $0.restore?.scope == .lost && $0.meta.createdAt == cluster?.restoration?.at }
+  }
+}

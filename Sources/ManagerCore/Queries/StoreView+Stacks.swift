@@ -1,0 +1,85 @@
+package import ClusterModel
+package import ClusterStore
+
+extension StoreView {
+  /// Whether every manager can read what needs this level.
+  package func supports(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: nodes)) != nil }
+
+  /// - Throws: `notFound`, or `failedPrecondition` while a manager is too old for stored stacks.
+  package func findStack(_ name: String) throws(WarrenError) -> ClusterStack {
+    try FeatureLevel.operations.require(ofManagersAmong: nodes)
+    if let stack = stack(name) { return stack }
+    throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list")
+  }
+
+  /// Sorted by name.
+  package func services(ofStack name: String) -> [ClusterService] {
+    services.filter { $0.spec.stack == name }.sorted { $0.spec.name < $1.spec.name }
+  }
+
+  /// Oldest first.
+  package func deploys(of stack: ClusterStack) -> [StackDeploy] {
+    stack.deploys.compactMap { stackDeploys[StackDeploy.id(of: stack.name, number: $0)] }
+  }
+
+  package func currentDeploy(of stack: ClusterStack) -> StackDeploy? { deploys(of: stack).last }
+
+  package func contains(_ object: ObjectName) -> Bool {
+    switch object.kind {
+    case .service: service(named: object.name) != nil
+    case .network: (try? findNetwork(object.name, orID: false)) != nil
+    case .volume: volume(named: object.name) != nil
+    case .secret, .config: object.secretKind.flatMap { secret($0, named: object.name) } != nil
+    }
+  }
+
+  /// By stack, the objects that carry its label. The label is how an object joins a stack, whichever client made it.
+  package func labelledMembers() -> [String: [ObjectName]] {
+    var members: [String: [ObjectName]] = [:]
+    func add(_ object: ObjectName, _ labels: [String: String]) {
+      if let stack = labels[ServiceSpec.stackLabel], !stack.isEmpty { members[stack, default: []].append(object) }
+    }
+    for service in services { add(ObjectName(.service, service.spec.name), service.spec.labels) }
+    for network in networks { add(ObjectName(.network, network.name), network.labels) }
+    for secret in secrets where secret.kind != .registry { add(ObjectName(secret.kind, secret.name), secret.labels) }
+    for volume in volumes {
+      // A global service's NAME@NODE belongs to the owner of NAME, which may be external.
+      let original = self.volume(named: String(volume.name.prefix { $0 != "@" })) ?? volume
+      if original.labels[ServiceSpec.stackLabel] == volume.labels[ServiceSpec.stackLabel] {
+        add(ObjectName(.volume, volume.name), volume.labels)
+      }
+    }
+    return members.mapValues { $0.sorted() }
+  }
+
+  /// The stored networks, volumes, secrets and configs that these specs name, spelled as they are stored.
+  package func resources(usedBy specs: [ServiceSpec]) -> Set<ObjectName> {
+    var used: Set<ObjectName> = []
+    for task in specs.map(\.task) {
+      used.formUnion(task.networks.compactMap { network(named: $0.name) }.map { ObjectName(.network, $0.name) })
+      used.formUnion(task.namedVolumes.compactMap { volume(named: $0.source) }.map { ObjectName(.volume, $0.name) })
+      used.formUnion(task.container.secretReferences.map { ObjectName($0.use.kind, $0.reference.name) })
+    }
+    return used
+  }
+}
+
+extension ClusterStack {
+  package func requireDeployable() throws(WarrenError) {
+    guard deleting else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "stack \(name) is being deleted; nothing was changed; wait for that with 'warren stack delete \(name)'")
+  }
+}
+
+extension TaskSpec {
+  package var withoutSecretVersions: TaskSpec {
+    var task = self
+    task.container.updateSecretReferences { _, reference in
+      reference.secretID = ""
+      reference.version = 0
+    }
+    return task
+  }
+}

@@ -1,0 +1,47 @@
+package import ClusterModel
+package import ClusterSecurity
+package import ClusterStore
+
+/// Seals the values of secrets for the store, and opens them.
+package struct SecretSealer: Sendable {
+  package let keys: @Sendable () throws -> SealingKeyring
+
+  /// - Parameter keys: this manager's; throws when it has none.
+  package init(keys: @escaping @Sendable () throws -> SealingKeyring) { self.keys = keys }
+
+  /// For a manager without sealing keys.
+  package static let unavailable = SecretSealer {
+    throw WarrenError(.failedPrecondition, "this manager has no sealing keys; see its log, or ask another manager")
+  }
+
+  /// The stored value for the secret's current version.
+  package func seal(_ data: [UInt8], as secret: ClusterSecret, in view: StoreView) throws -> SecretValue {
+    let sealed = try keys().shared(in: view).seal(data, for: .secret(secret.currentValue))
+    var value = SecretValue(secret: secret.id, version: secret.version, sealedData: sealed)
+    value.fitsEnvironment = SecretValue.fitsEnvironment(data)
+    return value
+  }
+
+  /// Also of a secret that a prune has deleted, and whose value a stack's history keeps.
+  package func data(of value: SecretValue) throws -> [UInt8] {
+    try keys().open(value.sealedData, for: .secret(value.id))
+  }
+
+  /// - Throws: `dataLoss` when the store lacks the value or it is damaged.
+  package func open(_ id: SecretValue.ID, in view: StoreView) throws -> NodeSecret {
+    guard let value = view.secretValue(id), let secret = view.secret(value.secret) else {
+      throw WarrenError(.dataLoss, "the secret value \(id) is missing from the store; update the secret")
+    }
+    var opened = NodeSecret(id: id, kind: secret.kind, name: secret.name, data: try data(of: value))
+    (opened.isMemoryOnly, opened.username) = (secret.isMemoryOnly, secret.username)
+    return opened
+  }
+}
+
+extension SealingKeyring {
+  /// Seals with a key that every manager has: the one that sealed the authority's. The first key of a promoted worker is
+  /// its own, which no other manager can use.
+  package func shared(in view: StoreView) -> SealingKeyring {
+    view.cluster?.authority.map { sealing(like: $0.sealedKey) } ?? self
+  }
+}

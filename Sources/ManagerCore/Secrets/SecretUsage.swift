@@ -1,0 +1,56 @@
+package import ClusterModel
+package import ClusterStore
+import OCI
+
+extension StoreView {
+  /// - Parameter text: a name, or an id.
+  package func findSecret(_ kind: ClusterSecret.Kind, _ text: String) throws(WarrenError) -> ClusterSecret {
+    if let secret = secret(kind, named: text) ?? secret(SecretID(text)), secret.kind == kind { return secret }
+    throw WarrenError(.notFound, "\(kind.noun) \(text.quoted) does not exist; see: warren \(kind) list")
+  }
+
+  /// The cluster's login for the registry of this image.
+  package func registryLogin(for image: String) -> ClusterSecret? {
+    (try? ImageReference(image)).flatMap { secret(.registry, named: $0.loginName) }
+  }
+}
+
+/// Which secrets and versions are still needed.
+package enum SecretUsage {
+  /// The names of the services that need each secret, sorted: for their template, for a task that is meant to run, or
+  /// for the revision that an unfinished rollout may return to.
+  package static func secretUsers(in view: StoreView) -> [SecretID: [String]] {
+    var users: [SecretID: [String]] = [:]
+    for service in view.services where !service.deleting {
+      let previous = service.isRolling ? service.rollout.flatMap { service.template(of: $0.from) } : nil
+      let templates = [service.spec.task] + [previous].compactMap(\.self) + liveTemplates(of: service, in: view)
+      for id in Set(templates.flatMap { $0.container.secretReferences.map(\.reference.secretID) }) {
+        users[id, default: []].append(service.spec.name)
+      }
+    }
+    return users.mapValues { $0.sorted() }
+  }
+
+  /// The values that a task may still be started with, after a rollback of its service or its stack too.
+  package static func retainedValues(in view: StoreView) -> Set<SecretValue.ID> {
+    let templates = view.services.filter { !$0.deleting }.flatMap {
+      [$0.spec.task] + $0.revisions.map(\.task) + liveTemplates(of: $0, in: view)
+    }
+    return valuesOfDeploys(in: view).union(templates.flatMap { $0.container.secretReferences.map(\.reference.valueID) })
+  }
+
+  package static func valuesOfDeploys(in view: StoreView) -> Set<SecretValue.ID> {
+    Set(view.stackDeploys.flatMap(\.secrets).map(\.currentValue))
+  }
+
+  /// The templates of other revisions whose tasks are still meant to run.
+  private static func liveTemplates(of service: ClusterService, in view: StoreView) -> [TaskSpec] {
+    view.tasksAndRuns(ofService: service.id)
+      .filter { $0.revision != service.revision && $0.desiredState == .running && !$0.status.state.isTerminal }.map(\.spec)
+  }
+
+  /// The names of the certificates whose DNS provider needs the secret.
+  package static func certificateNames(using secret: ClusterSecret, in view: StoreView) -> [String] {
+    secret.kind == .secret ? view.certificates.filter { $0.dns?.secret == secret.name }.map(\.name) : []
+  }
+}

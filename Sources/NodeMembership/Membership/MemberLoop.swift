@@ -1,0 +1,105 @@
+import ClusterModel
+import ClusterStore
+package import Consensus
+import Logging
+package import ManagerCore
+import Raft
+
+/// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store says which are away.
+package struct MemberLoop {
+  let loops: LoopContext
+  let log: RaftMember
+  let downAfter: Duration
+
+  package init(loops: LoopContext, log: RaftMember, downAfter: Duration) {
+    self.loops = loops
+    self.log = log
+    self.downAfter = downAfter
+  }
+
+  private var store: ClusterStore { loops.store }
+
+  /// Between looks at the others: what changes without a change in the store is who is there and how far.
+  private static let interval = Duration.milliseconds(500)
+
+  /// Until cancelled.
+  package func run() async {
+    var trial = LearnerTrial(interval: Self.interval)
+    var leading = Duration.zero
+    await LeaderLoop("change-managers", in: loops, retryDelay: Self.interval).run {
+      defer { leading += Self.interval }
+      try await look(&trial, leading: leading)
+      return .again(after: Self.interval)
+    }
+  }
+
+  private func look(_ trial: inout LearnerTrial, leading: Duration) async throws {
+    // Nothing to see to: the store has not been told of any, or there is one only.
+    let members = store.view.nodes.filter { $0.memberID != 0 }
+    let managers = members.filter(\.isLastingManager)
+    let overview = members.count > managers.count ? await log.rollCall() : log.overview
+    let plan = MemberPlan(
+      wanted: MemberSet(managers.map { MemberID(rawValue: $0.memberID) }),
+      forced: MemberSet(members.filter(\.forced).map { MemberID(rawValue: $0.memberID) }), proven: trial.look(overview), overview: overview,
+      leading: leading)
+    switch plan.next {
+    case .change(let change):
+      loops.logger.notice("managers.changing", metadata: ["change": "\(change.steps)"])
+      _ = try await log.change(members: change)
+    case .handOver(let heir):
+      loops.logger.notice("managers.handing-over", metadata: ["to": "\(heir)"])
+      log.handLeadershipOver(to: heir)
+    case nil: break
+    }
+    try await conclude(members.filter { !$0.isLastingManager && !plan.overview.hasMember($0.memberID) })
+    for manager in managers where !manager.roles.contains(.worker) {
+      try await note(manager, plan.overview, leading: leading)
+    }
+  }
+
+  /// Those that are members of Raft no more are what people made of them: workers, or nothing.
+  private func conclude(_ former: [ClusterNode]) async throws {
+    for node in former {
+      try await store.update(in: loops.term) { transaction in
+        guard var stored = transaction.view.node(node.id), stored.memberID == node.memberID, !stored.isLastingManager else { return }
+        if stored.leaving { return try NodeRemoval.removeNode(stored, in: &transaction) }
+        (stored.memberID, stored.forced, stored.apiAddress, stored.raftAddress) = (0, false, "", "")
+        try transaction.put(stored)
+      }
+      loops.logger.notice(node.leaving ? "node.removed" : "node.demoted", metadata: ["node": "\(node.id)"])
+    }
+  }
+
+  /// A node that is manager only has no worker's session that says whether it is there.
+  private func note(_ manager: ClusterNode, _ overview: RaftOverview, leading: Duration) async throws {
+    let member = MemberID(rawValue: manager.memberID)
+    let isAway = overview.absence(of: member, leading: leading) >= downAfter
+    guard isAway ? manager.state == .ready : manager.state == .down && overview.isActive(member) else { return }
+    try await store.update(in: loops.term) { transaction in
+      guard var stored = transaction.view.node(manager.id) else { return }
+      stored.state = isAway ? .down : .ready
+      stored.message = isAway ? "this manager has not been heard of for \(downAfter.components.seconds) s" : ""
+      if stored != transaction.view.node(manager.id) { try transaction.put(stored) }
+    }
+    loops.logger.log(
+      level: isAway ? .warning : .notice, isAway ? "node.down" : "node.up", metadata: ["node": "\(manager.id)"])
+  }
+}
+
+extension ClusterNode {
+  /// A manager that is to stay one.
+  package var isLastingManager: Bool { roles.contains(.manager) && !leaving }
+}
+
+extension RaftOverview {
+  /// How long the leader has listened for the member in vain.
+  func absence(of member: MemberID, leading: Duration) -> Duration {
+    member == own ? .zero : min(silence[member] ?? leading, leading)
+  }
+
+  func hasMember(_ number: UInt64) -> Bool {
+    let member = MemberID(rawValue: number)
+    // Both sides of a change that is under way.
+    return isChangingMembers || configuration.voters.contains(member) || configuration.learners.contains(member)
+  }
+}

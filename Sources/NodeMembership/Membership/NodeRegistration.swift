@@ -1,0 +1,45 @@
+package import ClusterModel
+package import ClusterStore
+
+/// What becomes of the stored node when its worker comes or goes. Pure; the caller stores only what differs, so that a worker that
+/// reconnects to an idle cluster writes nothing.
+package enum NodeRegistration {
+  /// The node as it is to be stored after its worker announced it.
+  ///
+  /// Whether a node is a manager was decided when it joined, or by people: its worker's word does not change it. Availability belongs to people
+  /// and is kept, as are labels they set; a worker's own labels win over stored ones of the same name.
+  package static func arrived(_ announced: ClusterNode, stored: ClusterNode?) -> ClusterNode {
+    var node = stored ?? announced
+    node.roles = stored.map { announced.roles.subtracting([.manager]).union($0.roles.intersection([.manager])) } ?? announced.roles
+    node.labels.merge(announced.labels) { _, new in new }
+    node.description = announced.description
+    if !announced.apiAddress.isEmpty { node.apiAddress = announced.apiAddress }
+    if !announced.raftAddress.isEmpty { node.raftAddress = announced.raftAddress }
+    node.runtimeProblem = announced.runtimeProblem.clipped(toBytes: 4096)
+    node.diskPressure = announced.diskPressure.clipped(toBytes: 4096)
+    node.state = .ready
+    node.message = ""
+    return node
+  }
+
+  /// The first worker that is back after all were down tells that the managers had been cut off from them, or all had been without power. The
+  /// others on which tasks may still run get as much time to come back as after a change of leader, before the first one gets those tasks.
+  package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
+    guard let arrived, arrived.state == .down else { return [] }
+    let others = view.nodes.filter { $0.roles.contains(.worker) && $0.id != arrived.id }
+    guard others.allSatisfy({ $0.state == .down }) else { return [] }
+    return others.filter { view.tasks(onNode: $0.id).contains { $0.desiredState == .running && $0.status.isUp } }.map { worker in
+      var worker = worker
+      worker.state = .ready
+      worker.message = ""
+      return worker
+    }
+  }
+
+  package static func wentAway(_ stored: ClusterNode, silentFor grace: Duration) -> ClusterNode {
+    var node = stored
+    node.state = .down
+    node.message = "its worker has not been heard from for \(grace.components.seconds) s"
+    return node
+  }
+}

@@ -1,0 +1,130 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import Protection
+
+/// What `cluster restore --from` does to a refounded state, because the machines are gone with their data. Pure.
+package struct MachineLoss: Sendable {
+  /// The new machine.
+  let node: ClusterNode
+  /// Only the managers are lost.
+  let keepsWorkers: Bool
+  let request: RestoreRequest
+
+  package init(node: ClusterNode, keepsWorkers: Bool, request: RestoreRequest) {
+    self.node = node
+    self.keepsWorkers = keepsWorkers
+    self.request = request
+  }
+
+  /// The node whose place the new machine takes: the one with its name, else the former manager with the most data.
+  /// A worker keeps its place, since it may return.
+  package func predecessor(in before: StoreView) -> ClusterNode? {
+    guard node.roles.contains(.worker) else { return nil }
+    let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
+    return before.node(node.id) ?? before.nodes.filter { $0.roles == [.manager, .worker] }.max { rank($0) < rank($1) }
+  }
+
+  /// - Parameter before: the state of the backup.
+  package func callAsFunction(_ refounded: StoreView, before: StoreView) -> StoreView {
+    var view = refounded
+    let survivors = Set(view.nodes.map(\.id).filter { keepsWorkers && $0 != node.id })
+    for var lost in view.nodes where !survivors.contains(lost.id) {
+      lost.state = .down
+      lost.message = "the cluster was restored without it"
+      view.rewrite(lost)
+    }
+    for var task in view.tasks where task.nodeID.map(survivors.contains) == false {
+      // A job that has completed must not run again.
+      task.nodeID = nil
+      if task.isDone { view.rewrite(task) } else { view.remove(task) }
+    }
+    for record in view.volumes where record.nodeID.map(survivors.contains) == false { markLost(record, in: &view) }
+    if let old = predecessor(in: before) { succeed(old, in: &view) }
+    if view.volumes.contains(where: { $0.hold == .lost }) {
+      var operation = ClusterOperation(restoring: request)
+      operation.meta.createdAt = view.cluster?.restoration?.at ?? .epoch
+      view.rewrite(operation)
+    }
+    return view
+  }
+
+  /// The services that cannot run on the new machine, each with the constraint that excludes it.
+  package func excludedServices(in view: StoreView) -> [String] {
+    guard !keepsWorkers, node.roles.contains(.worker) else { return [] }
+    let own = view.node(node.id) ?? node
+    let relative = view.volumes.filter { $0.kind == .relativePath }
+    return view.services.compactMap { service in
+      let following = relative.filter { $0.lastUsers.contains { $0.service == service.spec.name } }
+        .map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
+      let broken = service.spec.task.placement.constraints.first {
+        !following.contains($0) && (try? Constraint(parsing: $0).matches(own)) != true
+      }
+      return broken.map { "\(service.spec.name) (\($0))" }
+    }.sorted()
+  }
+
+  private func markLost(_ record: ClusterVolume, in view: inout StoreView) {
+    let isGivenUp = record.isRetired
+    if isGivenUp { return view.remove(record) }
+    var record = record
+    record.transfer = nil
+    // A task that was placed with it may have written to it after this state was saved.
+    let wasUsed = record.hasData || record.bindings > 0
+    if record.isPath || wasUsed && (record.options.isEmpty || record.hostPath != nil) {
+      record.hold = .lost
+      record.hasData = true
+    } else {
+      record.nodeID = nil
+      record.hasData = false
+    }
+    view.rewrite(record)
+  }
+
+  /// The new machine gets the old one's labels, records and pins, and the constraints that name it.
+  private func succeed(_ old: ClusterNode, in view: inout StoreView) {
+    var own = view.node(node.id) ?? node
+    own.meta = old.meta
+    own.memberID = view.cluster?.founder ?? 0
+    own.state = .down
+    own.labels = old.labels.merging(node.labels) { $1 }
+    own.description.hostname = node.description.hostname
+    view.rewrite(own)
+    func rewrite(_ text: String) -> String {
+      guard let constraint = try? Constraint(parsing: text), constraint.op == .equal, constraint.matches(old),
+        !constraint.matches(own)
+      else { return text }
+      if constraint.key == .hostname { return "node.hostname==\(own.description.hostname)" }
+      return constraint.key == .id ? "\(RelativePaths.constraint)\(own.id)" : text
+    }
+    for var service in view.services {
+      service.follow(from: old.id, to: own.id, rewritingConstraints: rewrite)
+      view.rewrite(service)
+    }
+    for var deploy in view.stackDeploys {
+      for index in deploy.services.indices {
+        let constraints = deploy.services[index].task.placement.constraints
+        deploy.services[index].task.placement.constraints = constraints.map(rewrite)
+      }
+      view.rewrite(deploy)
+    }
+    for var record in view.volumes where record.nodeID == old.id {
+      record.nodeID = own.id
+      if !record.isPath, record.name.hasSuffix("@\(old.id)") {
+        record.name = "\(record.name.dropLast(old.id.rawValue.count))\(own.id)"
+      }
+      // A node of the new name that was removed earlier may have left a record of the same name.
+      let isTaken = view.volumes.contains { $0.id != record.id && $0.backupName == record.backupName }
+      if !isTaken { view.rewrite(record) }
+    }
+  }
+}
+
+extension StoreView {
+  /// Changes a state that no manager runs on yet.
+  package mutating func rewrite(_ object: some StoreObject) {
+    var object = object
+    object.meta.version = index
+    set(object)
+  }
+}

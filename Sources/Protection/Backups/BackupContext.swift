@@ -1,0 +1,68 @@
+package import ClusterModel
+package import ClusterStore
+package import Logging
+package import ManagerCore
+import Restic
+package import WarrenAPI
+
+/// What the leader's work on backups needs.
+package struct BackupContext: Sendable {
+  package typealias Report = @Sendable (BackupProgress) async throws -> Void
+
+  let store: ClusterStore
+  let nodes: VolumeCopier
+  let sealer: SecretSealer
+  /// This manager.
+  let node: NodeID
+  let dataDirectory: String
+  let logger: Logger
+  let state: @Sendable () async throws -> Backup
+  var clock: any Clock<Duration> = .continuous
+
+  /// - Parameter state: what `cluster backup` would write now.
+  package init(
+    store: ClusterStore, nodes: VolumeCopier, sealer: SecretSealer, node: NodeID, dataDirectory: String, logger: Logger,
+    state: @escaping @Sendable () async throws -> Backup
+  ) {
+    self.store = store
+    self.nodes = nodes
+    self.sealer = sealer
+    self.node = node
+    self.dataDirectory = dataDirectory
+    self.logger = logger
+    self.state = state
+  }
+
+  func operations(on node: NodeID) throws(WarrenError) -> any BackupOperations {
+    if let obstacle = store.view.obstacleToBackups(on: node) { throw WarrenError(.failedPrecondition, obstacle) }
+    if let operations = try? nodes.operations(on: node, for: "").backups { return operations }
+    throw WarrenError(.failedPrecondition, "node \(node) is not connected; try again")
+  }
+
+  func restic(_ part: Restic.Part, of destination: BackupDestination) throws -> Restic {
+    var restic = Restic(try sealer.access(to: destination).owner, part)
+    restic.cacheDirectory = "\(dataDirectory)/backup-cache"
+    return restic
+  }
+
+  /// Does work of the leader's own, and stores how it went.
+  /// - Throws: only when that cannot be stored, or on cancellation.
+  @discardableResult
+  func attempt(
+    _ subject: String, at destination: BackupDestination, _ work: (inout BackupRecord) async throws -> Void
+  ) async throws -> BackupRecord {
+    var record = store.view.backupRecord(subject, at: destination.id)
+    let start = store.now()
+    record.attemptedAt = start
+    do {
+      try await work(&record)
+      record.succeed(at: start)
+    } catch {
+      try Task.checkCancellation()
+      record.fail("on \(node): \(error)")
+      logger.error("backup.failed", metadata: ["to": "\(destination.name)", "of": "\(subject)", "error": "\(error)"])
+    }
+    try await store.update { [record] in try BackupRecords.report(record, in: &$0) }
+    return record
+  }
+}

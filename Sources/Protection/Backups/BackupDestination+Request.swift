@@ -1,0 +1,52 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+extension BackupDestination {
+  private static let most = 16
+
+  /// The destination as a request would leave it, without new credentials.
+  package init(_ request: Warren_V1_PutBackupDestinationRequest, in view: StoreView) throws(WarrenError) {
+    if request.update {
+      self = try view.findBackupDestination(request.name)
+    } else {
+      var repository = request.access.repository
+      if repository.hasPrefix("/") { repository = repository.normalisedPath }
+      while repository.hasSuffix("/"), !repository.hasSuffix(":/") { repository.removeLast() }
+      self = BackupDestination(id: .random(), name: request.name, repository: repository)
+    }
+    if request.hasSchedule { schedule.expression = request.schedule }
+    if request.hasTimeZone { schedule.timeZone = request.timeZone }
+    if request.hasKeep { keep = request.keep }
+    if request.hasStack { stack = request.stack.isEmpty ? "" : try view.findStack(request.stack).name }
+    if request.hasMaxFreeze { maxFreeze = Duration(wire: request.maxFreeze) }
+    try validate(in: view)
+  }
+
+  func validate(in view: StoreView) throws(WarrenError) {
+    try FeatureLevel.safeguards.require(ofManagersAmong: view.nodes)
+    if let reason = name.whyNotServiceName {
+      throw .invalid("the name \(name.quoted) is not valid", reason, "use letters, digits and hyphens")
+    }
+    _ = try RepositoryLocation(repository)
+    _ = try BackupRetention(keep)
+    _ = try Timetable(schedule)
+    if maxFreeze < .milliseconds(1) || maxFreeze > .seconds(3600) {
+      throw .invalid("--max-freeze is not valid", "it is out of range", "use 1ms to 1h")
+    }
+    let others = view.backupDestinations.filter { $0.id != id }
+    if others.contains(where: { $0.name.lowercased() == name.lowercased() }) {
+      throw WarrenError(.alreadyExists, "backup destination \(name) exists; change it with 'warren backup update'")
+    }
+    // Each would thin out the other's snapshots.
+    if let other = others.first(where: { $0.repository == repository }) {
+      throw WarrenError(.alreadyExists, "backup destination \(other.name) uses \(repository); choose another path")
+    }
+    if others.count >= Self.most {
+      throw WarrenError(.resourceExhausted, "there are \(Self.most) backup destinations already; delete one")
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+
+/// Stores the policies and results of backups.
+package enum BackupRecords {
+  /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes the others.
+  /// It also notes in each volume the policy that its services give it.
+  static func alignBackups(in transaction: inout StoreTransaction) throws {
+    let isUsed =
+      !transaction.view.backupDestinations.isEmpty || !transaction.view.backupRecords.isEmpty
+      || transaction.view.services.contains { !$0.spec.backups.isEmpty }
+      || transaction.view.volumes.contains { $0.inheritedBackup != nil }
+    guard isUsed else { return }
+    let coverage = BackupCoverage(transaction.view)
+    for entry in coverage.entries where entry.inherited != entry.item.volume.inheritedBackup {
+      var volume = entry.item.volume
+      volume.inheritedBackup = entry.inherited
+      try transaction.put(volume)
+    }
+    let wanted = transaction.view.backupDestinations.flatMap { destination in
+      let volumes = coverage.covered(by: destination).map(\.item.volume.id.rawValue)
+      let others = [BackupRecord.state, BackupRecord.pruning, BackupRecord.check]
+      return (volumes + others).map { BackupRecord($0, at: destination.id) }
+    }
+    let ids = Set(wanted.map(\.id))
+    for record in transaction.view.backupRecords where !ids.contains(record.id) { try transaction.remove(record) }
+    for record in wanted where transaction.view.backupRecords[record.id] == nil { try transaction.put(record) }
+  }
+
+  /// Stores the outcome of an attempt. A node that knows of no success, as after a move, does not erase the last one.
+  static func report(_ reported: BackupRecord, in transaction: inout StoreTransaction) throws {
+    guard let stored = transaction.view.backupRecords[reported.id] else { return }
+    var record = stored
+    record.attemptedAt = reported.attemptedAt
+    record.isRunning = reported.isRunning
+    record.error = reported.error.clipped(toBytes: 2048)
+    record.isIncomplete = reported.isIncomplete
+    record.failures = reported.failures
+    if reported.succeededAt != nil {
+      record.succeededAt = reported.succeededAt
+      record.snapshotID = reported.snapshotID.clipped(toBytes: 64)
+      record.sizeBytes = reported.sizeBytes
+      record.frozenFor = reported.frozenFor
+    }
+    if record != stored { try transaction.put(record) }
+  }
+
+  package static func store(_ destination: BackupDestination, in transaction: inout StoreTransaction) throws {
+    try destination.validate(in: transaction.view)
+    try transaction.put(destination)
+    try alignBackups(in: &transaction)
+  }
+
+  /// - Parameter policy: nil for what its services say, or the default.
+  package static func setBackupPolicy(_ policy: BackupPolicy?, of name: String, in transaction: inout StoreTransaction)
+    throws -> VolumeID
+  {
+    var volume = try transaction.view.findVolume(name)
+    try policy?.validate()
+    if let policy, policy.method != .off, let obstacle = volume.obstacleToBackups {
+      throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot be backed up; \(obstacle)")
+    }
+    if volume.backup == policy { return volume.id }
+    volume.backup = policy
+    try transaction.put(volume)
+    return volume.id
+  }
+}

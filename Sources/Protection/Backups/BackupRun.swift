@@ -1,0 +1,73 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import ManagerCore
+import Orchestration
+
+/// What `backup run` saves to one destination.
+package struct BackupRun: Sendable {
+  package let destination: BackupDestination
+  let items: [BackupPlan.Item]
+  let includesState: Bool
+
+  /// An empty argument selects all. A volume takes along those that must be of the same moment.
+  /// - Throws: when no destination covers the selection.
+  package static func select(destination: String, volume: String, stack: String, in view: StoreView) throws -> [Self] {
+    let destinations = try view.findBackupDestinations(destination)
+    let id = volume.isEmpty ? nil : try view.findVolume(volume).id
+    let coverage = BackupCoverage(view)
+    let chosen = coverage.entries.filter { $0.isIn(stack: stack) && (id == nil || $0.item.volume.id == id) }
+    if !stack.isEmpty, chosen.isEmpty { _ = try view.findStack(stack) }
+    let runs = destinations.compactMap { destination -> BackupRun? in
+      let groups = Set(chosen.filter { $0.isIn(stack: destination.stack) }.map(\.item.group))
+      let items = coverage.covered(by: destination).map(\.item).filter { groups.contains($0.group) }
+      let includesState = id == nil && (stack.isEmpty || ["", stack].contains(destination.stack))
+      guard includesState || !items.isEmpty else { return nil }
+      return BackupRun(destination: destination, items: items, includesState: includesState)
+    }
+    if !runs.isEmpty { return runs }
+    let uncovered = "no destination covers it; see: warren backup list"
+    let reason = id == nil ? uncovered : chosen.first.map { $0.exclusion ?? uncovered } ?? "it has no data yet"
+    throw WarrenError(.failedPrecondition, "\(id == nil ? stack : volume) is not backed up; \(reason)")
+  }
+
+  /// Reports one result for each item, and one for the state. The nodes work side by side.
+  package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws {
+    try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
+    try await withThrowingDiscardingTaskGroup { group in
+      for case (let node?, let items) in Dictionary(grouping: items, by: \.volume.nodeID) {
+        group.addTask { try await save(items, on: node, context, report) }
+      }
+      guard includesState else { return }
+      try await report(BackupProgress(BackupRecord.state, step: "uploading"))
+      let record = try await BackupRepository(destination, context).saveState()
+      try await report(BackupProgress(BackupRecord.state, result: record))
+    }
+  }
+
+  private func save(
+    _ items: [BackupPlan.Item], on node: NodeID, _ context: BackupContext, _ report: BackupContext.Report
+  ) async throws {
+    let plan = try BackupPlans.backupPlan(of: items, to: destination, sealer: context.sealer, in: context.store.view)
+    var open = items
+    var reason = "node \(node) ended the backup early; see: warren backup list"
+    do {
+      for try await progress in try await context.operations(on: node).runBackup(plan) {
+        if let result = progress.result {
+          guard let index = open.firstIndex(where: { plan.blankRecord(of: $0).id == result.id }) else { continue }
+          try await context.store.update { try BackupRecords.report(result, in: &$0) }
+          open.remove(at: index)
+        }
+        try await report(progress)
+      }
+    } catch let error as WarrenError {
+      reason = error.message
+    }
+    // Not stored: the node may still succeed, and reports that later.
+    for item in open {
+      var result = plan.blankRecord(of: item)
+      result.fail(reason)
+      try await report(BackupProgress(item.volume.backupName, result: result))
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package import ClusterModel
+import ClusterStore
+import DataRules
+import Logging
+package import ManagerCore
+package import NIOConcurrencyHelpers
+package import Orchestration
+
+/// The leader's loop that starts automatic failovers, and notes why one does not start.
+package struct FailoverLoop: Sendable {
+  let context: OperationContext
+  let leaseObstacle: @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?
+  /// For `FailoverConditions`.
+  let obstacles: NIOLockedValueBox<[StandbyGroupID: String]>
+  let loops: LoopContext
+
+  package init(
+    context: OperationContext,
+    leaseObstacle: @escaping @Sendable (StandbyGroup, Promotion.Replica?) async -> Promotion.Obstacle?,
+    obstacles: NIOLockedValueBox<[StandbyGroupID: String]>, loops: LoopContext
+  ) {
+    self.context = context
+    self.leaseObstacle = leaseObstacle
+    self.obstacles = obstacles
+    self.loops = loops
+  }
+
+  private static let pollInterval = Duration.milliseconds(400)
+  private static let retryDelay = Duration.seconds(30)
+
+  private var store: ClusterStore { context.store }
+
+  /// Until cancelled.
+  package func run() async {
+    await LeaderLoop("start-failovers", in: loops).run(wakingOn: [.node, .standbyGroup]) {
+      await pass() ? .again(after: Self.pollInterval) : .done
+    }
+    obstacles.withLockedValue { $0 = [:] }
+  }
+
+  /// - Returns: whether a group with automatic failover is without its primary.
+  @discardableResult
+  func pass() async -> Bool {
+    let groups = store.view.groupsWithoutPrimary.filter { $0.policy.failover == .auto }
+    obstacles.withLockedValue { $0 = $0.filter { groups.map(\.id).contains($0.key) } }
+    await withDiscardingTaskGroup { tasks in
+      for group in groups {
+        tasks.addTask {
+          let obstacle = await start(group)
+          obstacles.withLockedValue { $0[group.id] = obstacle }
+        }
+      }
+    }
+    return !groups.isEmpty
+  }
+
+  /// - Returns: why it has not started.
+  private func start(_ group: StandbyGroup) async -> String? {
+    let view = store.view
+    if let obstacle = storedObstacle(to: group, in: view) { return obstacle }
+    do {
+      let plan = try FailoverPlan(group, in: view)
+      let reading = try await context.readReplica(of: group)
+      let replica = reading.map {
+        Promotion.Replica(
+          epoch: $0.replica.epoch, generation: $0.replica.generation, isFenced: $0.replica.isFenced,
+          age: max($0.replica.age, store.now() - $0.dataTime))
+      }
+      if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
+      var request = try plan.request(with: reading)
+      if !request.emptyVolumes.isEmpty { return "\(request.emptyVolumes.abridgedList) has no copy yet" }
+      request.isAutomatic = true
+      guard !request.isSwitchover, let name = plan.volumes.first?.name else { return nil }
+      try await context.update { transaction in
+        try transaction.check(group)
+        _ = try FailoverPlan.start(request, of: name, in: &transaction)
+      }
+      loops.logger.warning("failover.begun", metadata: ["volume": "\(name)", "to": "\(plan.target)"])
+      return nil
+    } catch {
+      return (error as? WarrenError)?.message ?? "the standby's node did not answer"
+    }
+  }
+
+  private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
+    if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
+    // Promotions of this group that were tried since the primary went down.
+    let earlier = view.operations.filter {
+      $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
+        && $0.meta.version > view.node(group.primary)?.meta.version ?? 0
+    }
+    if earlier.contains(where: { $0.state == .cancelled }) { return "its failover was cancelled" }
+    if earlier.contains(where: { (.zero..<Self.retryDelay).contains(store.now() - $0.meta.updatedAt) }) {
+      return "its last failover failed (see: warren operation list)"
+    }
+    return FailoverPlan.obstacle(to: group, in: view) ?? StandbyPlacement(view.volumes(of: group), in: view).tie
+  }
+}
+
+extension StoreView {
+  package var groupsWithoutPrimary: [StandbyGroup] { standbyGroups.filter { $0.move == nil && !isReady($0.primary) } }
+}

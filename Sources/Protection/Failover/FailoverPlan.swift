@@ -1,0 +1,126 @@
+package import ClusterModel
+package import ClusterStore
+package import DataRules
+import ManagerCore
+
+/// What a failover of one standby group would do now. Pure.
+package struct FailoverPlan: Sendable {
+  package let group: StandbyGroup
+  /// Sorted by name.
+  package let volumes: [ClusterVolume]
+  package let target: NodeID
+  /// The primary is up, so nothing has to be lost.
+  package let isSwitchover: Bool
+
+  /// Two readings of one replica's time differ by the delay of the answers, and by the clocks of two leaders.
+  private static let timeTolerance = Duration.seconds(5)
+
+  /// - Throws: `failedPrecondition` saying why the standby cannot take over.
+  package init(_ group: StandbyGroup, in view: StoreView) throws(WarrenError) {
+    if let obstacle = Self.obstacle(to: group, in: view) { throw Self.refusal(view.volumes(of: group), obstacle) }
+    self.group = group
+    volumes = view.volumes(of: group).sorted { $0.name < $1.name }
+    target = group.standbyNode ?? group.primary
+    isSwitchover = view.isReady(group.primary)
+  }
+
+  /// - Throws: `failedPrecondition` also when the request no longer describes what would happen.
+  init(_ request: FailoverRequest, in view: StoreView) throws(WarrenError) {
+    guard let group = view.standbyGroups[StandbyGroupID(request.group)], group.epoch == request.epoch else {
+      throw WarrenError(
+        .failedPrecondition, "the volume has changed its node or lost its standby meanwhile; see: warren volume list")
+    }
+    try self.init(group, in: view)
+    if isSwitchover == request.isSwitchover { return }
+    throw refusal(
+      isSwitchover
+        ? "node \(group.primary) is back, so no write has to be lost; 'warren volume failover' now switches over"
+        : "node \(group.primary) went down; run 'warren volume failover' again to see what would be lost")
+  }
+
+  package static func obstacle(to group: StandbyGroup, in view: StoreView) -> String? {
+    if view.cluster?.verifiesData == true { return "the cluster was restored, and is still looking for its data" }
+    guard let target = group.standbyNode else { return "no node has its standby" }
+    let volumes = view.volumes(of: group)
+    if volumes.isEmpty || volumes.contains(where: { $0.nodeID != group.primary || $0.dataID != group.members[$0.id] }) {
+      return "its data has been replaced, and the standby has no copy of that"
+    }
+    guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
+    let placement = StandbyPlacement(volumes, in: view)
+    // With the primary down, part of the data is better than none.
+    return placement.obstacle(on: target) ?? (view.isReady(group.primary) ? placement.tie : nil)
+  }
+
+  /// - Parameter reading: of the target; a switchover needs none.
+  /// - Throws: `failedPrecondition` when writes would be lost and the standby has no copy of this data.
+  package func request(with reading: ReplicaReading?) throws(WarrenError) -> FailoverRequest {
+    var request = FailoverRequest(group: group.id.rawValue, epoch: group.epoch)
+    if isSwitchover { return request }
+    guard let reading, reading.replica.epoch == group.epoch,
+      !reading.replica.dataIDs.isDisjoint(with: volumes.map(\.dataID))
+    else {
+      throw refusal(
+        "node \(target) has no whole copy of the data; bring node \(group.primary) back, "
+          + "or use 'warren backup restore'")
+    }
+    request.dataTime = reading.dataTime
+    request.emptyVolumes = volumes.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)
+    return request
+  }
+
+  /// - Returns: the time of the replica.
+  /// - Throws: `failedPrecondition` when more would be lost than was accepted.
+  func dataTime(of reading: ReplicaReading?, accepted: FailoverRequest) throws(WarrenError) -> Timestamp {
+    let current = try request(with: reading)
+    if let time = current.dataTime, let oldest = accepted.dataTime, time + Self.timeTolerance >= oldest,
+      current.emptyVolumes == accepted.emptyVolumes
+    {
+      return time
+    }
+    throw refusal("its standby is not the one that was confirmed; run 'warren volume failover' again")
+  }
+
+  private func refusal(_ reason: String) -> WarrenError { Self.refusal(volumes, reason) }
+
+  private static func refusal(_ volumes: [ClusterVolume], _ reason: String) -> WarrenError {
+    WarrenError(.failedPrecondition, "volume \(volumes.map(\.name).abridgedList) cannot fail over; \(reason)")
+  }
+
+  /// Unless it is a switchover, this also commits the intent to promote, which ends the primary's lease.
+  /// - Returns: the failover that is under way, if there is one.
+  package static func start(_ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction) throws
+    -> OperationID
+  {
+    if let running = transaction.view.unfinishedFailover(of: StandbyGroupID(request.group)) { return running.id }
+    let plan = try FailoverPlan(request, in: transaction.view)
+    var operation = ClusterOperation(id: .random(), .failOver(request), subject: name)
+    operation.targetNode = plan.target
+    operation.volumes = plan.volumes.map(\.name)
+    var group = plan.group
+    if plan.isSwitchover {
+      for volume in plan.volumes { try volume.requireUnlocked() }
+      try VolumeLocks.requireNoRun(using: plan.volumes, toBe: "switched over", in: transaction.view)
+      try Operations.requireNone(copying: operation.volumes, in: transaction.view)
+    } else {
+      group.promotion = StandbyGroup.Promotion(operation: operation.id)
+    }
+    if let primary = transaction.view.node(group.primary) { try transaction.check(primary) }
+    try transaction.put(group)
+    return try Operations.start(operation, in: &transaction)
+  }
+}
+
+extension StoreView {
+  package func findStandbyGroup(of volume: ClusterVolume) throws(WarrenError) -> StandbyGroup {
+    if let group = standbyGroup(of: outermost(volume).id) { return group }
+    let advice =
+      volume.standby == nil
+      ? "give it one with 'warren volume update \(volume.name) --standby'" : "see: warren volume inspect \(volume.name)"
+    throw WarrenError(
+      .failedPrecondition, "volume \(volume.name) has no standby; \(volume.obstacleToStandby ?? advice)")
+  }
+
+  package func unfinishedFailover(of group: StandbyGroupID) -> ClusterOperation? {
+    operations.first { !$0.isFinished && $0.failover?.group == group.rawValue }
+  }
+}

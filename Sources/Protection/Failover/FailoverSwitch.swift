@@ -1,0 +1,113 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+
+/// The one transaction in which a failover takes effect. Pure.
+struct FailoverSwitch {
+  let id: OperationID
+  let group: StandbyGroup
+  let target: NodeID
+  let promoted: [PromotedData]
+  let now: Timestamp
+
+  func apply(in transaction: inout StoreTransaction) throws {
+    let request = try transaction.view.findOperation(id.rawValue).failover
+    let dataTime = request?.dataTime
+    let promoted = try current(in: transaction.view, isSwitchover: dataTime == nil)
+    try moveUsers(of: promoted.map(\.old), in: &transaction)
+    try PathConversion(promoted, from: group.primary).apply(in: &transaction, now: now)
+    var findings: [Finding] = []
+    var replaced: [DataLocation] = []
+    for data in promoted {
+      var record = transaction.view.volume(data.old.id) ?? data.old
+      record.owner?.isSuperseded = false
+      record.usedAt = max(now, record.usedAt ?? now)
+      try VolumeRecords.makeCurrent(record, data: data.dataID, on: target, now: now, in: &transaction)
+      findings += describe(data, after: request)
+      if let dataTime {
+        findings.append(try supersede(data.old, dataTime: dataTime, in: &transaction))
+      } else if let location = data.old.location(toTrash: true, now: now) {
+        replaced.append(location)
+      }
+    }
+    let failover = StandbyGroup.Failover(at: now, from: group.primary, to: target, dataTime: dataTime)
+    try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, in: &transaction)
+    for record in promoted.map(\.record) {
+      findings += VolumeUsage.conflicts(ofUsersOf: record.id, in: transaction.view).map {
+        record.finding(.dataLeftBehind, $0)
+      }
+    }
+    try transaction.advance(id) {
+      $0.step = .cleaningUp
+      $0.copies = []
+      $0.garbage += replaced
+      $0.findings += findings
+    }
+  }
+
+  /// - Throws: unless the lock or the intent has held, and the volumes still have the data that was copied.
+  private func current(in view: StoreView, isSwitchover: Bool) throws -> [PromotedData] {
+    let stored = view.standbyGroups[group.id]
+    return try promoted.map { data in
+      guard let record = view.volume(data.old.id), record.location == data.old.location,
+        stored?.epoch == group.epoch, stored?.members == group.members,
+        isSwitchover ? record.transfer?.dataID == data.dataID : stored?.promotion?.operation == id
+      else {
+        throw WarrenError(
+          .failedPrecondition, "volume \(data.old.name) was changed during the failover; see: warren volume list")
+      }
+      return PromotedData(old: record, node: target, dataID: data.dataID, isFile: data.isFile)
+    }
+  }
+
+  /// Moves what else would hold the users on the old node: their pins, and their volumes that have no data yet.
+  private func moveUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
+    try StandbyGroups.stopFollowers(of: records, to: target, now: now, in: &transaction)
+    let placement = StandbyPlacement(records, in: transaction.view)
+    for user in placement.users {
+      guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {
+        continue
+      }
+      service.pins[user.slot] = target
+      try transaction.put(service)
+    }
+    for var empty in placement.records where !empty.hasData && !empty.isPath && empty.nodeID == group.primary {
+      try VolumeRecords.stopUsers(of: [empty], now: now, in: &transaction)
+      empty.nodeID = target
+      empty.dataID = VolumeID.random().rawValue
+      try transaction.put(empty)
+    }
+  }
+
+  private func describe(_ data: PromotedData, after request: FailoverRequest?) -> [Finding] {
+    let record = data.record
+    var state = request?.dataTime.map { "with its data as of \($0.inWholeSeconds)" } ?? "with all of its data"
+    if request?.emptyVolumes.contains(record.name) == true { state = "and starts empty" }
+    let moved = record.finding(.moved, "\(record.name) is on node \(target), \(state)")
+    guard data.old.isPath else { return [moved] }
+    let text =
+      "\(record.origin?.path ?? data.old.path) is now \(data.isFile ? "in " : "")a directory of Warren's, "
+      + "the \(record.placeText); \(data.old.placeText) stays there, and is no longer used"
+    return [moved, record.finding(.dataLeftBehind, text)]
+  }
+
+  /// The record has no owner, label or user, so no deploy, prune or deletion of a stack finds it.
+  private func supersede(
+    _ old: ClusterVolume, dataTime: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> Finding {
+    let prefix = "\(old.name.prefix(160))-superseded-"
+    var number = group.epoch
+    while transaction.view.volume(named: "\(prefix)\(number)") != nil { number += 1 }
+    var record = ClusterVolume(id: .random(), name: "\(prefix)\(number)")
+    record.nodeID = old.nodeID
+    record.dataID = old.dataID
+    record.path = old.path
+    record.hasData = true
+    record.usedAt = old.usedAt
+    record.superseded = ClusterVolume.Superseded(volume: old.name, at: now, dataTime: dataTime)
+    try transaction.put(record)
+    let export = old.isPath ? "" : "; when that node is back: warren volume export \(record.name) FILE"
+    return record.finding(.kept, "later writes are only in \(record.placeText)\(export)")
+  }
+}

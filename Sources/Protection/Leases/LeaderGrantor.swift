@@ -1,0 +1,55 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import Orchestration
+
+/// Grants leases during one term of a leader. It writes nothing to the log.
+package actor LeaderGrantor {
+  private let store: ClusterStore
+  private let confirmLeadership: @Sendable () async throws -> Void
+  private let stopwatch: Stopwatch
+  private var grantors: [StandbyGroupID: LeaseGrantor] = [:]
+
+  /// - Parameter confirmLeadership: a read barrier that fails unless this manager still leads in the same term.
+  package init(
+    store: ClusterStore, clock: any Clock<Duration> = .continuous,
+    confirmLeadership: @escaping @Sendable () async throws -> Void
+  ) {
+    self.store = store
+    self.confirmLeadership = confirmLeadership
+    stopwatch = Stopwatch(clock)
+  }
+
+  package func answer(_ requests: [LeaseRequest], of node: NodeID) async throws -> [LeaseAnswer] {
+    try await confirmLeadership()
+    // No suspension from here on: a status that shows an intent includes every grant made without it.
+    let view = store.view
+    return requests.map { request in
+      switch request {
+      case .release(let task, let data): return Self.release(data, of: task, on: node, in: view)
+      case .lease(let id, let epoch):
+        guard let group = view.standbyGroups[StandbyGroupID(id)] else { return .refused }
+        return grantors[group.id, default: LeaseGrantor(.leader)].answer(
+          node, epoch: epoch, terms: group.leaseTerms, now: stopwatch.elapsed)
+      }
+    }
+  }
+
+  func status(of group: StandbyGroupID) -> GrantorStatus {
+    let terms = store.view.standbyGroups[group]?.leaseTerms
+    return grantors[group, default: LeaseGrantor(.leader)].status(terms: terms, durable: terms, now: stopwatch.elapsed)
+  }
+
+  func observe(_ standby: GrantorStatus, of group: StandbyGroupID, connectedFor: Duration) -> Promotion.Standby {
+    grantors[group, default: LeaseGrantor(.leader)].observe(standby, connectedFor: connectedFor, now: stopwatch.elapsed)
+  }
+
+  private static func release(_ data: String, of id: TaskID, on node: NodeID, in view: StoreView) -> LeaseAnswer {
+    guard let task = view.task(id), let binding = (task.volumes + task.paths).first(where: { $0.dataID == data })
+    else { return .superseded }
+    if let volume = view.volume(binding.volumeID) {
+      guard volume.dataID == data, volume.nodeID == node, volume.kind != .superseded else { return .superseded }
+    }
+    return task.desiredState == .running && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
+  }
+}

@@ -1,0 +1,126 @@
+package import ClusterModel
+import ClusterStore
+import DataRules
+package import ManagerCore
+
+/// Carries out a stored restore: fetch while the services run, stop them, install the paths, switch the records.
+///
+/// Until that last transaction the old data counts, so an interrupted attempt is undone and begun again.
+package struct BackupRestorer {
+  let context: OperationContext
+  let id: OperationID
+  let request: RestoreRequest
+  let sources: RestoreSources
+
+  package init(context: OperationContext, id: OperationID, request: RestoreRequest, sources: RestoreSources) {
+    self.context = context
+    self.id = id
+    self.request = request
+    self.sources = sources
+  }
+
+  private var store: ClusterStore { context.store }
+
+  package func run() async throws {
+    try await context.settlePaths(of: id)
+    if request.scope == .lost { return try await LostDataRestorer(restorer: self).run() }
+    for node in Set(request.choices.values) { try await context.awaitReturn(of: node, for: id) }
+    // An earlier attempt's copies may fill the disk.
+    try await context.collectGarbage(of: id)
+    report("reading the snapshots")
+    let listing = try await sources.list(for: request, in: store.view)
+    try await carryOut(try RestorePlan(request, from: listing, in: store.view), from: listing)
+  }
+
+  func carryOut(_ plan: RestorePlan, from listing: RestoreSources.Listing) async throws {
+    defer { context.activity.report(nil, of: id) }
+    let locations = try await beginAttempt(at: plan)
+    for (item, location) in zip(plan.items, locations) {
+      let fetch = try fetch(of: item, into: location, from: listing)
+      let step = "fetching \(item.record.name)"
+      report(step)
+      try await onNode(of: item) { node in
+        try await node.fetchSnapshot(fetch) { context.activity.report(CopyProgress(step, done: $0, of: $1), of: id) }
+      }
+    }
+    while try await !context.update({
+      try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
+    }) {
+      report("waiting for a run or a copy that uses the data")
+      try await context.pause()
+    }
+    report("stopping")
+    _ = await store.until([.task, .node]) { view in
+      !RestoreSteps.tasks(affectedBy: plan, in: view).contains { view.isReady($0.nodeID) }
+    }
+    try Task.checkCancellation()
+    for (item, location) in zip(plan.items, locations) where item.record.hostPath != nil {
+      try await onNode(of: item) { _ = try await $0.switchPath(location.dataID, .install) }
+    }
+    try await context.update { try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &$0) }
+  }
+
+  func report(_ step: String) { context.activity.report(CopyProgress(step), of: id) }
+
+  /// Stores what is about to be written, so that any leader can remove it.
+  private func beginAttempt(at plan: RestorePlan) async throws -> [DataLocation] {
+    let attempts = try store.view.findOperation(id.rawValue).attempts
+    guard attempts < VolumeMover.mostAttempts else {
+      throw WarrenError(
+        .deadlineExceeded,
+        "the restore was interrupted \(attempts) times; the data is as it was; check its nodes, then try again")
+    }
+    let locations = plan.items.map {
+      DataLocation(node: $0.node, dataID: VolumeID.random().rawValue, volume: $0.record.name)
+    }
+    try await context.update { transaction in
+      try transaction.advance(id) { operation in
+        operation.step = .copying
+        operation.attempts += 1
+        operation.volumes = locations.map(\.volume)
+        operation.targetNode = locations.first?.node
+        for (item, location) in zip(plan.items, locations) {
+          if item.record.hostPath == nil {
+            operation.copies.append(location)
+          } else {
+            operation.changeRestoredPaths { $0.staged.append(location) }
+          }
+        }
+      }
+    }
+    return locations
+  }
+
+  private func fetch(
+    of item: RestorePlan.Item, into location: DataLocation, from listing: RestoreSources.Listing
+  ) throws -> SnapshotFetch {
+    guard let destination = listing.destinations[item.snapshot.id] else {
+      throw WarrenError(.internalError, "snapshot \(item.snapshot.id) has no destination; try again")
+    }
+    var volume = VolumeCopy(item.record)
+    volume.dataID = location.dataID
+    volume.path = item.record.hostPath ?? ""
+    var fetch = SnapshotFetch(item.snapshot, from: try sources.access(destination), into: volume)
+    // Nothing has been confirmed, and the files may be the newer ones of a disk that survived.
+    fetch.requiresEmptyPath = request.scope == .lost
+    if !request.newName.isEmpty { fetch.fileName = item.snapshot.top }
+    // The snapshot may be from before a failover put the file into a volume.
+    if item.record.labels[RelativePaths.fileLabel] != nil, let name = item.record.origin?.path.pathNames.last {
+      fetch.fileName = name
+    }
+    return fetch
+  }
+
+  /// A lost session is worth another attempt. Any other failure ends the restore.
+  private func onNode(of item: RestorePlan.Item, _ body: (any VolumeOperations) async throws -> Void) async throws {
+    do {
+      try await body(try context.nodes.operations(on: item.node, for: item.record.name))
+    } catch let error as WarrenError {
+      try Task.checkCancellation()
+      guard context.nodes.isConnected(item.node), error.code != .unavailable else {
+        throw WarrenError(.unavailable, "the connection to node \(item.node) was lost", cause: error)
+      }
+      throw WarrenError(error.code, "\(item.record.name) was not restored on node \(item.node); \(error.message)")
+    }
+  }
+}

@@ -1,0 +1,112 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import Orchestration
+
+/// Restores all lost data, service by service, so that one which cannot be restored holds up no other.
+struct LostDataRestorer {
+  let restorer: BackupRestorer
+
+  private static let retryDelay = Duration.seconds(10)
+
+  private var context: OperationContext { restorer.context }
+  private var id: OperationID { restorer.id }
+  private var view: StoreView { context.store.view }
+
+  func run() async throws {
+    // A node that has survived has newer data than any backup, and the verification finds it.
+    while view.cluster?.verifiesData == true || !hasWorkers {
+      restorer.report("waiting for nodes")
+      try await context.pause()
+    }
+    try await context.collectGarbage(of: id)
+    try await acceptReadPaths()
+    let listing = try await listing()
+    while let first = try remaining().first {
+      let remaining = Set(try remaining().map(\.id))
+      let group = DataGraph(view).sameNode(as: [first]).records.filter { remaining.contains($0.id) }
+      let findings = try await restore(group, from: listing)
+      try await context.update { transaction in
+        try Operations.abandonAttempt(of: id, in: &transaction)
+        try transaction.advance(id) {
+          $0.attempts = 0
+          $0.findings += findings
+        }
+      }
+      try await context.settlePaths(of: id)
+      try await context.collectGarbage(of: id)
+    }
+    try await context.update { transaction in
+      try transaction.advance(id) { operation in
+        operation.step = .cleaningUp
+        operation.findings += listing.warnings
+        let missing = operation.findings.filter { $0.kind == .dataMissing }.map(\.text)
+        guard let first = missing.first else { return }
+        let more = missing.count > 1 ? " (and \(missing.count - 1) more; see: warren backup restore --lost)" : ""
+        operation.failure = .init(WarrenError(.failedPrecondition, "not all data is back; \(first)\(more)"))
+      }
+    }
+  }
+
+  private var hasWorkers: Bool {
+    view.nodes.contains { view.isReady($0.id) && context.nodes.isConnected($0.id) }
+  }
+
+  /// A path that services only read, such as `/etc/ssl/certs`, is not missing if the new machine has it.
+  private func acceptReadPaths() async throws {
+    let graph = DataGraph(view)
+    let read = try remaining().filter { record in
+      record.isPath && !graph.services(using: [record]).isEmpty
+        && !graph.sameMoment(as: [record]).records.contains(where: graph.isWritten)
+    }
+    if read.isEmpty { return }
+    let survey = await context.nodes.survey(paths: read.map(\.path), in: view, clock: context.clock)
+    try await context.update { transaction in
+      for var record in read.map(\.id).compactMap(transaction.view.volume) {
+        guard survey.state(of: record.path, on: record.nodeID) == .hasContent else { continue }
+        record.hold = nil
+        try transaction.put(record)
+      }
+    }
+  }
+
+  /// No client waits for an error here, and a new machine's network or mounts may come up late.
+  private func listing() async throws -> RestoreSources.Listing {
+    restorer.report("reading the snapshots")
+    while true {
+      do {
+        return try await restorer.sources.list(for: restorer.request, in: view)
+      } catch let error as WarrenError where error.code != .notFound {
+        restorer.report("trying again: \(error.message)")
+        try await context.clock.sleep(for: Self.retryDelay)
+      }
+    }
+  }
+
+  /// The lost records that it has not given up on.
+  private func remaining() throws -> [ClusterVolume] {
+    let failed = try view.findOperation(id.rawValue).findings.filter { $0.kind == .dataMissing }
+    let lost = view.volumes.filter { record in
+      record.hold == .lost && !failed.contains { $0.object.name == record.name && $0.node == record.nodeID }
+    }
+    return lost.sorted { $0.backupName < $1.backupName }
+  }
+
+  /// - Returns: the warnings, with a `dataMissing` for each record that is still lost.
+  private func restore(_ group: [ClusterVolume], from listing: RestoreSources.Listing) async throws -> [Finding] {
+    if let operation = view.operation(id), operation.attempts > 0, let node = operation.targetNode {
+      try await context.awaitReturn(of: node, for: id)
+    }
+    do {
+      let view = view
+      let choice = SnapshotChoice(listing.snapshots, for: restorer.request, in: view)
+      let plan = try RestorePlan(group, for: restorer.request, choice, DataGraph(view), in: view)
+      for node in Set(plan.choices.values) { try await context.awaitReturn(of: node, for: id) }
+      if !plan.items.isEmpty { try await restorer.carryOut(plan, from: listing) }
+      return plan.warnings
+    } catch let error as WarrenError where ![.unavailable, .conflict].contains(error.code) {
+      return group.map { $0.finding(.dataMissing, "\($0.name): \(error.message)") }
+    }
+  }
+}

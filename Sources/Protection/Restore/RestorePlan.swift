@@ -1,0 +1,174 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import ManagerCore
+import Orchestration
+import WarrenAPI
+
+/// Which snapshots replace which data, and on which nodes. Pure.
+package struct RestorePlan: Sendable {
+  struct Item: Sendable {
+    /// As it is before the restore. That of a deleted or a new volume is not stored yet.
+    var record: ClusterVolume
+    let snapshot: BackupSnapshot
+    let node: NodeID
+
+    var text: String {
+      "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText) "
+        + "(snapshot \(snapshot.id.prefix(8)))"
+    }
+  }
+
+  private(set) var items: [Item] = []
+  /// Data without a usable backup that stays on an unreachable node, while the rest of its service leaves.
+  private(set) var stranded: [VolumeID] = []
+  private(set) var warnings: [Finding] = []
+  /// The names of the data that stays as it is, because its backup is a dump.
+  private(set) var dumped: [String] = []
+
+  /// - Throws: when nothing can be restored, or not all of it on suitable nodes.
+  package init(_ request: RestoreRequest, from listing: RestoreSources.Listing, in view: StoreView) throws {
+    let choice = SnapshotChoice(listing.snapshots, for: request, in: view)
+    let graph = DataGraph(view)
+    var records = try Self.records(for: request, choice, in: view)
+    if request.scope == .volume, request.newName.isEmpty, !request.isAlone {
+      let isLeaving = records.contains { $0.nodeID != nil && !view.isReady($0.nodeID) }
+      let isLost = records.contains { $0.hold == .lost }
+      // While its stack is down, only the snapshot tells what belongs together.
+      if let record = records.first, !graph.isWritten(record) {
+        records += choice.records(savedWith: record).filter { !graph.isWritten($0) }
+      }
+      // The rest of a service has been restored or released already, if only this is still lost.
+      records = (isLeaving ? graph.sameNode(as: records).records : graph.sameMoment(as: records).records).filter {
+        !isLost || $0.hold == .lost
+      }
+    }
+    let named = request.scope == .volume ? try view.volumeIfAny(request.name) : nil
+    // Data that has opted out may still have old snapshots, which replace it only on request.
+    records.removeAll {
+      ($0.backup ?? $0.inheritedBackup)?.method == .off && $0.id != named?.id && $0.hold == nil
+        && view.isReady($0.nodeID)
+    }
+    try self.init(records, for: request, choice, graph, in: view)
+    let skipped = warnings.first { $0.kind == .dataMissing && (items.isEmpty || $0.object.name == named?.name) }
+    if items.isEmpty || skipped != nil {
+      let reason =
+        skipped?.text ?? "\(request.scope) \(request.name.quoted) has no backup; see: warren backup snapshots"
+      throw listing.errors.first ?? WarrenError(.notFound, reason)
+    }
+    guard request.choices.isEmpty || request.choices == choices else {
+      throw listing.errors.first
+        ?? WarrenError(.failedPrecondition, "the volumes or their snapshots have changed; run the restore again")
+    }
+    if let error = listing.errors.first, request.choices.isEmpty, request.at == nil, request.newName.isEmpty {
+      try requireNewest(in: view, unread: error)
+    }
+    warnings += listing.warnings
+  }
+
+  private func requireNewest(in view: StoreView, unread error: WarrenError) throws(WarrenError) {
+    for item in items where view.lastBackup(of: item.record.id) ?? .epoch > item.snapshot.time + .seconds(1) {
+      throw WarrenError(
+        .failedPrecondition,
+        "the newest backup of \(item.record.name) is out of reach; \(error.message); "
+          + "to restore an older one, choose its destination with --destination")
+    }
+  }
+
+  init(
+    _ records: [ClusterVolume], for request: RestoreRequest, _ choice: SnapshotChoice, _ graph: DataGraph,
+    in view: StoreView
+  ) throws {
+    let chosen = choice.snapshots(of: records)
+    let placement = RestorePlacement(request: request, graph: graph, view: view)
+    if !request.newName.isEmpty, let snapshot = chosen.values.first {
+      guard view.volume(named: request.newName) == nil else {
+        throw WarrenError(.alreadyExists, "volume \(request.newName) exists already; choose another name for --as")
+      }
+      let record = ClusterVolume(id: .random(), name: request.newName)
+      let home = records.first?.nodeID ?? snapshot.node
+      let node = try placement.node(for: [record], from: home, confirmed: request.choices[snapshot.id])
+      items = [Item(record: record, snapshot: snapshot, node: node)]
+      return
+    }
+    let usable = records.filter { Self.obstacle(to: $0, chosen[$0.id]) == nil }
+    let outermost = usable.filter { record in
+      !usable.contains { record.isInside($0) && (record.hostPath != $0.hostPath || $0.id < record.id) }
+    }
+    for record in records where !outermost.contains(where: record.isInside) {
+      guard var text = Self.obstacle(to: record, chosen[record.id]) else { continue }
+      if chosen[record.id]?.kind == .dump { dumped.append(record.backupName) }
+      if chosen[record.id] == nil, !request.destination.isEmpty, view.backupDestinations.count > 1 {
+        text =
+          "\(record.placeText) has no backup in \(request.destination), or none that old; "
+          + "to look in all destinations: warren backup restore \(record.backupName)"
+      }
+      warnings.append(record.finding(.dataMissing, text))
+    }
+    for (home, group) in Dictionary(grouping: outermost, by: { $0.nodeID ?? chosen[$0.id]?.node }) {
+      let confirmed = group.first.flatMap { chosen[$0.id] }.flatMap { request.choices[$0.id] }
+      let node = try placement.node(for: group, from: home, confirmed: confirmed)
+      stranded += try placement.stranded(by: group, on: node).map(\.id)
+      items += group.compactMap { record in chosen[record.id].map { Item(record: record, snapshot: $0, node: node) } }
+    }
+    items.sort { $0.record.backupName < $1.record.backupName }
+    warnings += items.flatMap { doubts(about: $0, choice, graph, in: view) }
+  }
+
+  package var choices: [String: NodeID] { items.reduce(into: [:]) { $0[$1.snapshot.id] = $1.node } }
+
+  /// `updated` for data that is replaced, `created` for the rest, and the warnings.
+  package var findings: [Finding] {
+    let changes = items.map { item in
+      let replaces = item.record.hasData && item.record.hold != .lost
+      return Finding(
+        replaces ? .updated : .created, ObjectName(.volume, item.record.name), on: item.node, text: item.text)
+    }
+    return changes + warnings
+  }
+
+  private static func records(
+    for request: RestoreRequest, _ choice: SnapshotChoice, in view: StoreView
+  ) throws -> [ClusterVolume] {
+    if request.scope == .stack { return choice.records(ofStack: request.name) }
+    return try choice.record(named: request.name).map { [$0] } ?? []
+  }
+
+  /// Why the snapshot cannot take the place of the record's data.
+  private static func obstacle(to record: ClusterVolume, _ snapshot: BackupSnapshot?) -> String? {
+    let release = record.hold == .lost ? "; to start without it: warren volume release \(record.backupName)" : ""
+    guard let snapshot else {
+      return "\(record.placeText) has no backup, or none that old (see: warren backup snapshots)\(release)"
+    }
+    let asNew = "get it with 'warren backup restore \(record.backupName) --as NEW'"
+    if snapshot.kind == .dump {
+      return "the backup of \(record.placeText) is a dump, which cannot replace its files; \(asNew), "
+        + "and load it with the database's own tool\(release)"
+    }
+    if record.hostPath != nil ? record.nodeID != nil : record.options.isEmpty && (try? record.validate()) != nil {
+      return nil
+    }
+    return "the cluster has no directory for \(record.backupName); \(asNew)"
+  }
+
+  private func doubts(about item: Item, _ choice: SnapshotChoice, _ graph: DataGraph, in view: StoreView) -> [Finding] {
+    let record = item.record
+    var texts = choice.alternatives(to: item.snapshot, of: record)
+    if !view.hasMade(item.snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
+    if item.snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
+    let tied = Set(graph.sameMoment(as: [record]).records.map(\.id))
+    let later = items.first {
+      tied.contains($0.record.id) && $0.snapshot.kind == .copy && $0.snapshot.time > item.snapshot.time
+    }
+    if let later, item.snapshot.kind == .copy, later.snapshot.moment != item.snapshot.moment {
+      texts.append("\(record.name) has no snapshot of the same moment as \(later.record.name)")
+    }
+    if let old = record.nodeID, old != item.node, record.hold == nil, !view.isReady(old) || record.hostPath != nil {
+      texts.append("\(record.placeText) stays there, with what was written since the backup, and is no longer used")
+    }
+    if !view.isReady(record.nodeID), let advice = view.failoverAdvice(for: record) {
+      texts.append("\(record.name) has a standby, which may be newer than this backup; \(advice)")
+    }
+    return texts.map { record.finding(.dataLeftBehind, $0) }
+  }
+}

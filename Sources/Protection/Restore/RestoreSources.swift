@@ -1,0 +1,53 @@
+package import ClusterModel
+package import ClusterStore
+package import ManagerCore
+import Restic
+
+/// Reads the cluster's backup destinations for a restore.
+package struct RestoreSources: Sendable {
+  package struct Listing: Sendable {
+    var snapshots: [BackupSnapshot] = []
+    /// By the id of the snapshot.
+    var destinations: [String: BackupDestination] = [:]
+    /// Of the destinations that could not be read.
+    var errors: [WarrenError] = []
+
+    var warnings: [Finding] { errors.map { Finding(.dataLeftBehind, ObjectName(.volume, ""), text: $0.message) } }
+  }
+
+  /// With the nodes' password.
+  let access: @Sendable (BackupDestination) throws -> BackupAccess
+  let snapshots: @Sendable (BackupAccess) async throws -> [BackupSnapshot]
+
+  /// - Throws: when no destination can be read.
+  package func list(for request: RestoreRequest, in view: StoreView) async throws -> Listing {
+    let destinations =
+      request.destination.isEmpty
+      ? view.backupDestinations.sorted { $0.name < $1.name } : [try view.findBackupDestination(request.destination)]
+    if destinations.isEmpty {
+      throw WarrenError(.notFound, "the cluster has no backup destination; add the repository with 'warren backup add'")
+    }
+    var listing = Listing()
+    for destination in destinations {
+      do {
+        for snapshot in try await snapshots(try access(destination)) where listing.destinations[snapshot.id] == nil {
+          listing.snapshots.append(snapshot)
+          listing.destinations[snapshot.id] = destination
+        }
+      } catch let error as WarrenError {
+        // Not `unavailable`, which clients and operations take for a change of leader, and retry.
+        let message = "backup destination \(destination.name) cannot be read; \(error.message)"
+        listing.errors.append(WarrenError(.failedPrecondition, message))
+      }
+    }
+    if listing.errors.count == destinations.count, let error = listing.errors.first { throw error }
+    return listing
+  }
+}
+
+extension RestoreSources {
+  package init(sealer: SecretSealer) {
+    self.init(
+      access: { try sealer.access(to: $0).node }, snapshots: { try await Restic($0, .volumes).reachableSnapshots() })
+  }
+}

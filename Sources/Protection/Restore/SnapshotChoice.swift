@@ -1,0 +1,133 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import SwiftProtobuf
+import WarrenAPI
+
+/// Matches snapshots with records, and chooses those to restore. Pure.
+///
+/// Any node can write a snapshot with any tags, so a path on a node is only ever taken from the store.
+struct SnapshotChoice {
+  private let view: StoreView
+  /// The cluster's own first, then the newest first.
+  private let snapshots: [BackupSnapshot]
+  /// Those that `--at` misses by less than an hour, as when it names the beginning of a backup.
+  private let nearMisses: [BackupSnapshot]
+  /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
+  private let lostDataLimit: Timestamp?
+
+  init(_ all: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
+    self.view = view
+    lostDataLimit = request.at == nil ? view.firstRestoreOfLostData?.restore?.at : nil
+    nearMisses = all.filter { !$0.isUsable(at: request.at) && $0.isUsable(at: request.at.map { $0 + .seconds(3600) }) }
+    let confirmed = Set(all.filter { request.choices[$0.id] != nil }.map(\.name))
+    let usable = all.filter { snapshot in
+      if !snapshot.isUsable(at: request.at) || snapshot.kind == .state { return false }
+      if request.scope == .lost, snapshot.cluster != view.cluster?.id { return false }
+      // A dump is never confirmed, but the result has to name it.
+      if request.scope == .stack, snapshot.kind == .dump, !confirmed.contains(snapshot.name) { return true }
+      return request.choices.isEmpty || request.choices[snapshot.id] != nil
+    }
+    let sorted = usable.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
+    snapshots = sorted.filter(view.hasMade) + sorted.filter { !view.hasMade($0) }
+  }
+
+  /// The stored record, or a new one for data that was deleted.
+  func record(named name: String) throws(WarrenError) -> ClusterVolume? {
+    if let record = try view.volumeIfAny(name) { return record }
+    return snapshots.first { $0.name.lowercased() == name.lowercased() }.map(record)
+  }
+
+  /// Of a stack with services, what those mount. Of a deleted one, all that has a snapshot.
+  func records(ofStack stack: String) -> [ClusterVolume] {
+    let resolver = MountResolver(view)
+    let services = view.services.filter { $0.spec.project == stack && !$0.deleting }
+    let mounted = services.flatMap(resolver.data)
+    var found = mounted.filter(\.isWritten).compactMap { view.volume($0.record.id) }
+    for snapshot in snapshots where snapshot.stack == stack && !found.contains(where: snapshot.isOf) {
+      let record = record(of: snapshot)
+      let isMounted =
+        mounted.contains { $0.record.backupName == record.backupName }
+        || services.contains { record.owner?.isOf($0) == true && record.nodeID == nil }
+      if services.isEmpty || isMounted { found.append(record) }
+    }
+    var seen: Set<VolumeID> = []
+    return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted { $0.backupName < $1.backupName }
+  }
+
+  /// The newest snapshot of each. A moment of which only some were saved is passed over, if an earlier one is whole.
+  func snapshots(of records: [ClusterVolume]) -> [VolumeID: BackupSnapshot] {
+    let series = records.map(self.series(of:))
+    let copied = series.filter { $0.first?.kind == .copy }
+    func isWhole(_ snapshot: BackupSnapshot) -> Bool {
+      snapshot.kind != .copy || copied.allSatisfy { $0.contains { $0.moment == snapshot.moment } }
+        || snapshots.count { $0.moment == snapshot.moment } >= snapshot.members
+    }
+    var chosen: [VolumeID: BackupSnapshot] = [:]
+    for (record, own) in zip(records, series) { chosen[record.id] = own.first(where: isWhole) ?? own.first }
+    return chosen
+  }
+
+  /// The other records that were saved at the same moment as the snapshot which this one gets.
+  func records(savedWith record: ClusterVolume) -> [ClusterVolume] {
+    let own = series(of: record)
+    let whole = own.first { first in snapshots.count { $0.moment == first.moment } >= first.members }
+    guard let chosen = whole ?? own.first, chosen.members > 1 else { return [] }
+    return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
+  }
+
+  /// For people: other snapshots that may have been meant.
+  func alternatives(to chosen: BackupSnapshot, of record: ClusterVolume) -> [String] {
+    var texts: [String] = []
+    if let next = nearMisses.filter({ $0.isOf(record) }).min(by: { $0.time < $1.time }) {
+      texts.append("\(record.name) also has a snapshot of \(next.timeText), shortly after the time of --at")
+    }
+    if chosen.volumeID == record.id, let earlier = series(of: record).first(where: { $0.volumeID != record.id }),
+      (Duration.zero ..< .seconds(7 * 86_400)).contains(chosen.time - earlier.time)
+    {
+      texts.append("\(record.name) was made anew; the data from before that needs --at \(earlier.timeText)")
+    }
+    return texts
+  }
+
+  private func series(of record: ClusterVolume) -> [BackupSnapshot] {
+    let own = snapshots.filter { $0.isOf(record) }
+    guard record.hold == .lost else { return own }
+    return own.filter { $0.isUsable(at: lostDataLimit) || $0.generation == view.cluster?.backupGeneration }
+  }
+
+  private func record(of snapshot: BackupSnapshot) -> ClusterVolume {
+    let stored = view.volumes.filter(snapshot.isOf).sorted { $0.id < $1.id }
+    if let record = stored.first(where: { $0.owner?.isCurrent == true }) ?? stored.first { return record }
+    var record = ClusterVolume(id: .random(), name: snapshot.name)
+    guard let saved = snapshot.volume else { return record }
+    record.owner = saved.owner
+    record.origin = saved.origin
+    record.labels = saved.labels
+    record.lastUsers = saved.lastUsers.suffix(16)
+    // Without a node, `RestorePlan` refuses a device. As a plain volume it would clash with its Compose file.
+    record.options = saved.options
+    return record
+  }
+}
+
+extension BackupSnapshot {
+  /// As the value of `--at`, it selects this snapshot.
+  var timeText: String { Timestamp(seconds: time.wire.seconds).wire.rfc3339 }
+
+  fileprivate func isOf(_ record: ClusterVolume) -> Bool {
+    if volumeID == record.id || name == record.backupName { return true }
+    // A slot's anonymous volume gets another name each time that it is made.
+    guard let owner = volume?.owner, let current = record.owner, current.isCurrent else { return false }
+    return current.isSameMount(as: owner) && (owner.slot > 0 || node == record.nodeID)
+  }
+}
+
+extension StoreView {
+  /// False for a snapshot of another cluster, of a restored twin, or of a machine that this cluster has given up.
+  func hasMade(_ snapshot: BackupSnapshot) -> Bool {
+    guard let cluster, snapshot.cluster == cluster.id else { return false }
+    return snapshot.generation == cluster.backupGeneration || snapshot.time <= cluster.restoration?.at ?? .epoch
+  }
+}

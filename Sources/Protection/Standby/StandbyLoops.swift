@@ -1,0 +1,121 @@
+package import ClusterModel
+import ClusterStore
+import DataRules
+package import ManagerCore
+import Orchestration
+
+/// Gets a service's image onto a node that has no task of it.
+package typealias ImageProvider = @Sendable (ClusterService, NodeID) async throws -> Void
+
+/// The leader's background work on standbys. The nodes copy the data by themselves.
+package struct StandbyLoops: Sendable {
+  private static let interval = Duration.seconds(2)
+  /// An image may have been pruned, or its registry may be back.
+  private static let imageInterval = Duration.seconds(60)
+
+  let loops: LoopContext
+  let nodes: VolumeCopier
+  let sealer: SecretSealer
+  let monitor: ReplicaMonitor
+  let provideImage: ImageProvider
+
+  package init(
+    loops: LoopContext, nodes: VolumeCopier, sealer: SecretSealer, monitor: ReplicaMonitor,
+    provideImage: @escaping ImageProvider
+  ) {
+    self.loops = loops
+    self.nodes = nodes
+    self.sealer = sealer
+    self.monitor = monitor
+    self.provideImage = provideImage
+  }
+
+  private var store: ClusterStore { loops.store }
+  private var clock: any Clock<Duration> { loops.clock }
+  private var groups: [StandbyGroup] { store.view.standbyGroups.filter { $0.move == nil } }
+
+  /// Until cancelled.
+  package func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { await repeating("plan-standbys") { try await align(silent: await poll()) } }
+      group.addTask { await provideImages() }
+      group.addTask {
+        await store.follow([.standbyGroup]) { _ in monitor.track(groups) }
+      }
+    }
+    monitor.track([])
+  }
+
+  /// A cluster without standbys sets no timer. There is no back-off, which would leave the copies' ages out of date.
+  private func repeating(_ name: String, _ work: () async throws -> Void) async {
+    await LeaderLoop(name, in: loops, retryDelay: Self.interval).run(wakingOn: .matching(\.asksForStandby)) {
+      guard store.view.usesStandbys else { return .done }
+      try await work()
+      return .again(after: Self.interval)
+    }
+  }
+
+  /// - Returns: the nodes that did not answer.
+  private func poll() async -> Set<NodeID> {
+    let asked = Set(groups.flatMap { [$0.primary, $0.standbyNode] }.compactMap(\.self))
+    return await withTaskGroup(of: [NodeID].self) { group in
+      for node in asked where store.view.node(node)?.description.featureLevel ?? .base >= .availability {
+        group.addTask {
+          let stopwatch = Stopwatch(clock)
+          let statuses = try? await withDeadline(.seconds(3), clock: clock) {
+            try await nodes.operations(on: node, for: "").replicas?.listReplicas()
+          }
+          guard let statuses else { return [node] }
+          monitor.record(statuses, from: node, asked: stopwatch)
+          return []
+        }
+      }
+      return await group.reduce(into: []) { $0.formUnion($1) }
+    }
+  }
+
+  private func align(silent: Set<NodeID>) async throws {
+    try await store.update(in: loops.term) {
+      try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
+    }
+  }
+
+  /// A loaded image may exist only on the primary, and a pull would delay the failover.
+  private func provideImages() async {
+    var checked: [StandbyGroupID: (inputs: [String], since: Stopwatch)] = [:]
+    await repeating("provide-standby-images") {
+      let view = store.view
+      let graph = DataGraph(view)
+      checked = checked.filter { $0.value.since.elapsed < Self.imageInterval }
+      for group in view.standbyGroups where group.move == nil {
+        guard let node = group.standbyNode, nodes.isConnected(node) else { continue }
+        let services = StandbyPlacement(view.volumes(of: group), graph: graph, in: view).services
+        let inputs =
+          services.map { "\(node) \($0.spec.task.container.image(pinnedTo: $0.imageDigests[$0.revision] ?? ""))" }
+          + view.images.map { "\($0.meta.version)" }.sorted()
+          + view.nodes.map(\.id).filter(nodes.isConnected).map(\.rawValue).sorted()
+        if checked[group.id]?.inputs == inputs { continue }
+        var problem = ""
+        for service in services {
+          do {
+            try await withDeadline(.seconds(3600), clock: clock) { try await provideImage(service, node) }
+          } catch {
+            problem = "\(service.spec.task.container.image): \(error)"
+          }
+        }
+        monitor.record(imageProblem: problem, of: group.id)
+        checked[group.id] = (inputs, Stopwatch(clock))
+      }
+    }
+  }
+}
+
+extension StoreChange {
+  fileprivate var asksForStandby: Bool {
+    switch self {
+    case .volume(_, let new): new?.standby != nil
+    case .service(_, let new): new?.spec.standbys.isEmpty == false
+    default: false
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package import ClusterModel
+package import ClusterStore
+package import DataRules
+import ManagerCore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+/// How the standby of one group stands. A pure function of the store and the nodes' report.
+package struct StandbyStatus {
+  package enum State: String {
+    case ok, pending, failing, old, missing, promoting
+  }
+
+  package let group: StandbyGroup
+  package let placement: StandbyPlacement
+  /// Nil on a follower.
+  package let report: ReplicaReport?
+  /// Only one that has all of the group's present data.
+  package let replica: Replica?
+  package private(set) var state = State.ok
+  /// In Warren's own words, so an alert may carry it.
+  package private(set) var cause = ""
+  /// Why a failover would not work as the user has set it.
+  package private(set) var failoverObstacle: String?
+
+  package static func all(in view: StoreView, reports: [StandbyGroupID: ReplicaReport], now: Timestamp)
+    -> [StandbyStatus]
+  {
+    if view.standbyGroups.isEmpty { return [] }
+    let graph = DataGraph(view)
+    return view.standbyGroups.filter { $0.move == nil }.map { Self($0, reports[$0.id], graph, view, now: now) }
+  }
+
+  private init(_ group: StandbyGroup, _ report: ReplicaReport?, _ graph: DataGraph, _ view: StoreView, now: Timestamp) {
+    let volumes = view.volumes(of: group)
+    self.group = group
+    self.report = report
+    placement = StandbyPlacement(volumes, graph: graph, in: view)
+    replica = report?.replica.flatMap {
+      $0.epoch == group.epoch && $0.dataIDs.isSuperset(of: volumes.map(\.dataID)) ? $0 : nil
+    }
+    judge(in: view, now: now)
+    failoverObstacle = obstacle(in: view)
+  }
+
+  /// An older standby is a condition. One slow or failed copy is not.
+  package var oldAfter: Duration {
+    let late = max(group.policy.interval * 3, .seconds(30))
+    return group.policy.failover == .auto ? min(late, group.policy.maxLoss) : late
+  }
+
+  package var wantsAuto: Bool { placement.policy?.failover == .auto }
+
+  private mutating func judge(in view: StoreView, now: Timestamp) {
+    let absent = [group.primary, group.standbyNode].compactMap(\.self).first { !view.isReady($0) }
+    var fault = absent.map { "node \($0) \(view.node($0) == nil ? "was removed" : "is down")" }
+    fault = fault ?? view.node(group.primary)?.obstacleToStandbys
+    if fault == nil, report?.problem.isEmpty == false { fault = "the last copy failed" }
+    if group.promotion != nil {
+      state = .promoting
+    } else if group.standbyNode.flatMap(view.node) == nil {
+      let lack = placement.lackOfNode(for: group.policy, isLasting: false) ?? fault
+      state = lack == nil ? .pending : .missing
+      cause = lack ?? "a node is being chosen"
+    } else if let replica, replica.age > oldAfter {
+      state = .old
+      cause = fault ?? "a copy is taking longer than the interval"
+    } else if let fault {
+      state = .failing
+      cause = fault
+    } else if replica == nil {
+      let isLate = report?.hasAnswered == true && now - group.meta.updatedAt > max(oldAfter, .seconds(900))
+      state = isLate ? .missing : .pending
+      cause = report?.hasAnswered == true ? "the first copy is not complete yet" : "its node has not reported yet"
+    }
+  }
+
+  private func obstacle(in view: StoreView) -> String? {
+    if wantsAuto, let obstacle = placement.obstacleToAuto ?? placement.unfencedTask { return obstacle }
+    guard let node = group.standbyNode.flatMap(view.node), node.state == .ready, node.id != placement.primary else {
+      return nil
+    }
+    if let obstacle = placement.obstacle(on: node.id) ?? placement.shortage(on: node) { return obstacle }
+    return report?.imageProblem.isEmpty == false ? "node \(node.id) cannot get an image of its services" : nil
+  }
+
+  package func wire(in view: StoreView) -> Warren_V1_StandbyStatus {
+    func joined(_ text: String?, _ detail: String?) -> String {
+      guard let text, !text.isEmpty else { return "" }
+      return detail.flatMap { $0.isEmpty ? nil : "\(text): \($0)" } ?? text
+    }
+    var message = Warren_V1_StandbyStatus()
+    message.nodeID = group.standbyNode?.rawValue ?? ""
+    message.state = state.rawValue
+    let progress = report?.progress.map { "\(ByteCount.text($0.doneBytes)) sent" }
+    let areBothUp = view.isReady(group.primary) && view.isReady(group.standbyNode)
+    message.reason = joined(cause, !areBothUp ? nil : report?.problem.isEmpty == false ? report?.problem : progress)
+    message.policy = group.policy.wire
+    message.volumes = view.volumes(of: group).map(\.name).sorted()
+    message.failoverObstacle = joined(failoverObstacle ?? placement.tie, report?.imageProblem)
+    if let failover = group.lastFailover { message.lastFailover = failover.wire }
+    guard let replica else { return message }
+    message.age = replica.age.wire
+    message.autoReady =
+      group.policy.failover == .auto && failoverObstacle == nil && view.isReady(group.standbyNode) && replica.isFenced
+      && replica.generation == group.generation && replica.age <= group.policy.maxLoss
+    return message
+  }
+}

@@ -1,0 +1,39 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import Orchestration
+
+/// Services stop before those that they start after, and start after them.
+enum ControlOrder {
+  static func mayApplyControl(of service: ClusterService, in view: StoreView) -> Bool {
+    if service.control.isStopped {
+      let name = service.spec.name
+      return !view.services.contains {
+        $0.control.isStopped && $0.spec.startsAfter.contains(name) && isChanging($0, in: view)
+      }
+    }
+    let used = view.tasks(ofService: service.id).filter { $0.desiredState == .running }.flatMap(\.volumeIDs)
+    if used.contains(where: { view.volume($0)?.transfer != nil }) { return false }
+    return service.spec.startsAfter.allSatisfy { name in
+      guard let other = view.service(named: name), !other.deleting, !other.control.isStopped else { return true }
+      if isChanging(other, in: view) { return false }
+      guard service.appliedControl.isStopped else { return true }
+      if service.spec.startsAfterCompletion.contains(name) { return StartGate.hasCompleted(other, in: view) }
+      return StartGate.hasStarted(other, in: view) {
+        service.spec.startsAfterStart.contains(name) ? $0.hasRun : $0.hasStarted
+      }
+    }
+  }
+
+  /// The tasks whose nodes have still to stop, start or restart them.
+  static func tasksBehindControl(of service: ClusterService, in view: StoreView) -> [ClusterTask] {
+    view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && $0.desiredState != .running }
+      .filter { $0.isPlaced && !$0.status.follows(service.control) }
+      .filter { $0.desiredState == .running || service.control.isStopped }
+      .filter { $0.nodeID.flatMap(view.node).map { $0.description.featureLevel >= .commands } ?? false }
+  }
+
+  private static func isChanging(_ service: ClusterService, in view: StoreView) -> Bool {
+    tasksBehindControl(of: service, in: view).contains { $0.nodeID.flatMap(view.node)?.state == .ready }
+  }
+}

@@ -1,0 +1,102 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// What a service waits for before its tasks start.
+package enum StartGate {
+  /// The names of the services that keep this one from getting its first tasks, or from being updated.
+  package static func blockers(of service: ClusterService, in view: StoreView) -> [String] {
+    guard service.mayWaitForOthers, !service.deleting else { return [] }
+    let ordered = startBlockers(of: service, in: view).map(\.spec.name)
+    let awaited = service.awaitedJobs.filter { $0.revision == service.revision && !hasRun($0, in: view) }.map(\.job)
+    return ordered + awaited.filter { !ordered.contains($0) }
+  }
+
+  /// When a whole stack is deleted, an application stops before its database, so that it can still write to it.
+  static func hasDependantsToStop(_ service: ClusterService, in view: StoreView) -> Bool {
+    let name = service.spec.name
+    let members = service.spec.stack.map(view.services(ofStack:)) ?? []
+    guard members.allSatisfy(\.deleting) else { return false }
+    return members.contains { other in
+      other.spec.task.followsCompose && other.spec.startsAfter.contains(name)
+        && StartOrder.path(from: name, to: other.spec.name) { view.service(named: $0)?.spec.startsAfter ?? [] } == nil
+    }
+  }
+
+  private static func hasRun(_ awaited: AwaitedJob, in view: StoreView) -> Bool {
+    guard let job = view.service(named: awaited.job), !job.deleting, job.spec.mode.replicas != 0 else { return false }
+    return job.revision == awaited.jobRevision && hasCompleted(job, in: view)
+  }
+
+  private static func startBlockers(of service: ClusterService, in view: StoreView) -> [ClusterService] {
+    guard service.waitsToStart || service.isUpdatingAfterJobs || service.isUpdatingInOrder else { return [] }
+    let jobs = service.spec.startsAfterCompletion
+    return service.spec.startsAfter.compactMap { name in
+      guard let other = view.service(named: name), !other.deleting else { return nil }
+      if other.isDormant, !jobs.contains(name) { return nil }
+      if jobs.contains(name) ? hasCompleted(other, in: view) : isReady(other, for: service, as: name, in: view) {
+        return nil
+      }
+      // Two changes at the same moment can make a ring that neither of them could see: nobody waits in it.
+      return StartOrder.path(from: other.spec.name, to: service.spec.name, { waiters($0, in: view) }) == nil
+        ? other : nil
+    }
+  }
+
+  /// - Throws: `invalidArgument` when the service would wait for itself.
+  package static func refuseStartCycle(of service: ClusterService, in view: StoreView) throws(WarrenError) {
+    try StartOrder.refuseCycle(from: service.spec.name) { view.service(named: $0)?.spec.startsAfter ?? [] }
+  }
+
+  /// An update waits only for a dependency that is being created or updated too, or whose update has failed.
+  private static func isReady(_ other: ClusterService, for service: ClusterService, as name: String, in view: StoreView)
+    -> Bool
+  {
+    let isUpdating = other.rollout.map { $0.state == .running || $0.isPausedByFailure } ?? false
+    let isChanging = service.spec.task.followsCompose && (other.waitsToStart || isUpdating)
+    guard service.waitsToStart || isChanging else { return true }
+    let needsHealth = !service.spec.startsAfterStart.contains(name)
+    return hasStarted(other, in: view) { task in
+      if isChanging, task.revision != other.revision { return false }
+      guard needsHealth else { return task.hasRun }
+      return task.hasStarted && !(service.spec.task.followsCompose && task.hasEndedInsteadOfServing)
+    }
+  }
+
+  /// Whether each of its slots has a task that `counts`.
+  static func hasStarted(_ service: ClusterService, in view: StoreView, counts: (ClusterTask) -> Bool) -> Bool {
+    if service.waitsToStart { return false }
+    if service.spec.schedule != nil { return true }
+    let wanted = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    switch service.spec.mode {
+    case .replicated(let replicas):
+      // Of a node that is down nobody knows whether it runs anything.
+      let started = wanted.filter {
+        counts($0) && ($0.status.state == .complete || $0.nodeID.flatMap(view.node)?.state != .down)
+      }
+      return Set(started.map(\.slot)).count >= replicas
+    case .global: return !wanted.isEmpty && wanted.allSatisfy(counts)
+    }
+  }
+
+  /// Every task of its present revision has ended well.
+  static func hasCompleted(_ service: ClusterService, in view: StoreView) -> Bool {
+    // Nothing waits for a scheduled job, whose next run may be a month away.
+    if service.spec.schedule != nil { return true }
+    let done = view.tasks(ofService: service.id).filter {
+      $0.desiredState == .running && $0.revision == service.revision
+    }
+    return !service.waitsToStart && done.count >= service.spec.mode.replicas ?? 1
+      && done.allSatisfy { $0.status.state == .complete }
+  }
+
+  private static func waiters(_ name: String, in view: StoreView) -> [String] {
+    view.service(named: name).flatMap { $0.waitsToStart || $0.isUpdatingInOrder ? $0.spec.startsAfter : nil } ?? []
+  }
+}
+
+extension ClusterTask {
+  /// As a database that forks into the background does.
+  var hasEndedInsteadOfServing: Bool { status.state == .complete && readinessCheck != nil }
+}

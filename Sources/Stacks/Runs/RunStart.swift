@@ -1,0 +1,143 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import ManagerCore
+import Orchestration
+import WarrenAPI
+package import WarrenProto
+
+/// A run that is started by hand: `service run` and `compose run`. Pure.
+package struct RunStart: Sendable {
+  /// Of one service at a time.
+  private static let mostRuns = 64
+
+  private let request: Warren_V1_StartRunRequest
+  private let overrides: ContainerSpec
+  private var ports: [PublishedPort] = []
+  /// Of this service only.
+  private var declared: Deploy?
+
+  package init(_ request: Warren_V1_StartRunRequest, newID: () -> ServiceID) throws(WarrenError) {
+    self.request = request
+    overrides = try ContainerSpec(wire: request.overrides)
+    for port in request.ports { ports.append(try PublishedPort(wire: port)) }
+    guard request.hasDeclared else { return }
+    var deploy = try Deploy(request.declared, newID: newID)
+    deploy.services.removeAll { $0.spec.name.lowercased() != request.service.lowercased() }
+    guard let spec = deploy.services.first?.spec else {
+      throw .invalid("nothing was run", "service \(request.service.quoted) is not declared", "name one that is")
+    }
+    let used = Set(spec.task.container.secretReferences.map { ObjectName($0.use.kind, $0.reference.name).lowercased })
+    deploy.resources.secrets.removeAll { !used.contains(ObjectName($0.secret.kind, $0.secret.name).lowercased) }
+    declared = deploy
+  }
+
+  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  package func pathsToSurvey(in view: StoreView) -> Set<String>? { declared?.pathsToSurvey(in: view) }
+
+  /// Stores the run as a pending task.
+  /// - Parameter find: looks up a service by its id or name.
+  /// - Returns: warnings about its data.
+  package func apply(
+    as id: TaskID, to transaction: inout StoreTransaction, _ context: Deploy.Context,
+    find: (String) throws -> ClusterService
+  ) throws -> [Finding] {
+    try transaction.raiseFeatureLevel(to: .commands)
+    let template =
+      try declared?.decided(in: transaction.view).prepareRun(in: &transaction, context)
+      ?? Deploy.RunTemplate(service: try find(request.service))
+    let service = template.service
+    let view = transaction.view
+    let stored = view.service(service.id) ?? service
+    try stored.requireChangeable()
+
+    var run = TaskRun()
+    run.isJob = stored.spec.schedule != nil && overrides.args.isEmpty && overrides.entrypoint == nil
+    run.isAttached = request.attach
+    run.isRemovedAfterwards = request.remove && !run.isJob
+    run.preferredNode = preferredNode(for: service, in: view)
+    try Self.requireRoom(for: run, of: stored, in: view)
+
+    var task = ClusterTask(id: id, run, of: service, at: context.now)
+    // The service may yet give that number to another template.
+    if service.revision != stored.revision || stored.waitsToStart { task.revision = 0 }
+    if service.spec.mode == .global { task.nodeID = try run.preferredNode ?? Self.firstNode(for: service, in: view) }
+    override(&task.spec.container)
+    task.spec.ports = ports
+    task.spec = try PortAssignment.assigningPorts(of: task.spec, in: view)
+    if request.servicePorts { task.spec.ports += service.spec.task.ports }
+    for index in task.spec.ports.indices { task.spec.ports[index].isMesh = false }
+    try ServiceSpec(name: stored.spec.name, task: task.spec).validate()
+    try Self.requireFreePorts(task.spec.ports, of: stored, in: view)
+    try transaction.put(task)
+    // Starts over if the service is deleted, or its schedule starts a run, meanwhile.
+    if stored.meta.version != 0 { try transaction.check(stored) }
+    return template.findings
+  }
+
+  private func override(_ container: inout ContainerSpec) {
+    if overrides.entrypoint != nil || !overrides.args.isEmpty { container.args = overrides.args }
+    container.entrypoint = overrides.entrypoint ?? container.entrypoint
+    let keys = Set(overrides.env.map(\.keyAndValue.key))
+    container.env = container.env.filter { !keys.contains($0.keyAndValue.key) } + overrides.env
+    container.secretEnv.removeAll { keys.contains($0.target) }
+    container.options.unsetEnv.removeAll(where: keys.contains)
+    if !overrides.user.isEmpty { container.user = overrides.user }
+    if !overrides.workingDirectory.isEmpty { container.workingDirectory = overrides.workingDirectory }
+    container.labels.merge(overrides.labels) { $1 }
+    container.mounts = container.mounts.filter { overrides.mount(at: $0.target) == nil } + overrides.mounts
+    container.configs.removeAll { config in overrides.mounts.contains { config.target.isWithin($0.target) } }
+    container.options.livePaths.removeAll { path in overrides.mounts.contains { path.target.isWithin($0.target) } }
+    container.options.hasTTY = request.tty
+    if request.attach { container.options.keepsStdinOpen = false }
+  }
+
+  /// The client's machine if it names paths or ports. Otherwise the node of the first task, which has the image.
+  private func preferredNode(for service: ClusterService, in view: StoreView) -> NodeID? {
+    let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let running = tasks.sorted { ($0.slot, $0.nodeID ?? "") < ($1.slot, $1.nodeID ?? "") }.compactMap(\.nodeID)
+    let local = [NodeID(request.localNodeID)]
+    let isLocal = request.servicePorts || !ports.isEmpty || overrides.mounts.contains { $0.kind == .bind }
+    return (isLocal || service.spec.mode == .global ? local + running : running + local).first {
+      Self.fits($0, service, in: view)
+    }
+  }
+
+  private static func fits(_ id: NodeID, _ service: ClusterService, in view: StoreView) -> Bool {
+    guard let node = view.node(id), node.roles.contains(.worker) else { return false }
+    return node.state == .ready && node.availability == .active && service.spec.allows(id, in: view)
+  }
+
+  private static func firstNode(for service: ClusterService, in view: StoreView) throws -> NodeID {
+    if let id = view.nodes.map(\.id).filter({ fits($0, service, in: view) }).min() { return id }
+    throw WarrenError(.failedPrecondition, "nothing was run; \(service.spec.name) fits no node; see: warren node list")
+  }
+
+  private static func requireRoom(for run: TaskRun, of service: ClusterService, in view: StoreView) throws {
+    let active = view.runs(ofService: service.id).filter { !$0.status.state.isTerminal }
+    if run.isJob, let other = active.first(where: { !$0.isOneOff }) {
+      throw WarrenError(
+        .alreadyExists,
+        "job \(service.spec.name) has a run that has not ended; its runs do not overlap; "
+          + "wait for it, or end it with 'warren task stop \(other.id)'")
+    }
+    if active.count < mostRuns { return }
+    throw WarrenError(
+      .resourceExhausted,
+      "nothing was run; \(service.spec.name) has \(mostRuns) runs already; end some with 'warren task stop'")
+  }
+
+  /// The scheduler lets the tasks of a service share its ports, and does not know of mesh ports on other nodes.
+  private static func requireFreePorts(_ ports: [PublishedPort], of own: ClusterService, in view: StoreView) throws {
+    if ports.isEmpty { return }
+    let wanted = PortIndex(ports)
+    for service in view.services where !service.control.isStopped && service.spec.mode.replicas != 0 {
+      let held = service.spec.task.ports.filter { $0.isMesh || service.id == own.id }
+      guard let port = held.first(where: { wanted.conflict(with: $0) != nil }) else { continue }
+      throw WarrenError(
+        .alreadyExists,
+        "nothing was run; port \(port.displayText) is taken by service \(service.spec.name); "
+          + "stop that first, or publish another port")
+    }
+  }
+}

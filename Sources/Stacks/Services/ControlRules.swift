@@ -1,0 +1,84 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import OCI
+import Orchestration
+
+/// Stops, starts and restarts services.
+package enum ControlRules {
+  /// - Throws: `failedPrecondition` when one of its tasks is on a worker that would ignore this.
+  package static func control(
+    _ old: ClusterService, _ action: ServiceControl.Action, grace: Duration?, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws {
+    var service = old
+    try service.requireChangeable()
+    service.request(action, grace: grace)
+    for task in transaction.view.tasks(ofService: service.id) where task.desiredState == .running {
+      let node = task.nodeID.flatMap(transaction.view.node)
+      if let node, node.description.featureLevel < .commands, action != .start {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(task.displayName) is on node \(node.id), whose version cannot \(action) it; nothing was changed; "
+            + "upgrade that node")
+      }
+      if action == .restart, task.hasGivenUp, !old.pulledDigest.isEmpty, old.imageDigests[old.revision] == nil {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(task.displayName) has ended, and an archive has replaced its image; nothing was restarted; "
+            + "deploy the new image, or name only the other services")
+      }
+      if task.hasGivenUp, !service.control.isStopped { try runAgain(task, now: now, in: &transaction) }
+    }
+    if action != .start { try RunEnd.stopJobRuns(of: service, now: now, in: &transaction) }
+    if service != old { try transaction.put(service) }
+  }
+
+  /// A deploy retries what has failed, and starts a server again that has exited with 0. A job that has succeeded
+  /// runs again only when it changes.
+  static func startEndedTasks(of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction)
+    throws
+  {
+    let spec = service.spec
+    let isJob =
+      !spec.task.followsCompose || spec.task.restart.condition == .none
+      || transaction.view.services.contains { $0.spec.startsAfterCompletion.contains(spec.name) }
+    for task in transaction.view.tasks(ofService: service.id)
+    where task.desiredState == .running && !service.isRolling {
+      if task.status.state == .failed || task.status.state == .complete && !isJob {
+        try runAgain(task, now: now, in: &transaction)
+      }
+    }
+  }
+
+  /// A task that has ended never runs again, so its slot gets a new one.
+  private static func runAgain(_ ended: ClusterTask, now: Timestamp, in transaction: inout StoreTransaction) throws {
+    var task = ended
+    task.desiredState = .shutdown
+    task.retiredAt = now
+    try transaction.put(task)
+  }
+
+  /// An archive has replaced an image. The next deploy of a stack that runs it takes the new one, as after a pull.
+  package static func noteLoad(of image: NodeImage, in transaction: inout StoreTransaction) throws {
+    guard transaction.view.supports(.commands), let reference = try? ImageReference(image.reference) else { return }
+    for var service in transaction.view.services
+    where service.spec.stack != nil && service.imageDigests[service.revision] == nil {
+      guard (try? ImageReference(service.spec.task.container.image)) == reference else { continue }
+      service.pulledDigest = image.digest
+      try transaction.put(service)
+    }
+  }
+
+  /// Notes what a service's tag means now. A service that does not exist yet, or has another image, needs no note:
+  /// its next revision resolves the tag anyway.
+  package static func notePull(
+    of reference: String, digest: String, for name: String, in transaction: inout StoreTransaction
+  ) throws {
+    guard var service = transaction.view.service(named: name), let pinned = service.imageDigests[service.revision],
+      (try? ImageReference(service.spec.task.container.image)) == (try? ImageReference(reference))
+    else { return }
+    service.pulledDigest = digest == pinned ? "" : digest
+    if service != transaction.view.service(service.id) { try transaction.put(service) }
+  }
+}

@@ -1,0 +1,41 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import OCI
+import Orchestration
+
+package enum ServiceCreation {
+  /// Stores a new service, with its addresses, ports and the current versions of its secrets.
+  package static func createService(id: ServiceID, spec: ServiceSpec, in transaction: inout StoreTransaction) throws
+    -> ClusterService
+  {
+    if let other = transaction.view.service(named: spec.name) { throw other.nameIsTaken }
+    var service = try NetworkRules.newService(id: id, spec: spec, in: transaction)
+    try NetworkRules.bindNetworks(of: service.spec.task, service: id, in: &transaction)
+    service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, in: &transaction)
+    try transaction.put(service)
+    return service
+  }
+}
+
+extension ClusterService {
+  var nameIsTaken: WarrenError {
+    let reason =
+      deleting
+      ? "still exists; it is being deleted; wait until it is gone, or choose another name"
+      : "exists already; names are unique without regard to case; choose another name, or delete it first"
+    return WarrenError(.alreadyExists, "service \(spec.name) \(reason)")
+  }
+}
+
+extension ServiceSpec {
+  /// Of the image only the syntax is checked: whether it exists is found out by the worker that pulls it.
+  package func validate() throws(WarrenError) {
+    try validate(checkingImage: Self.checkImage)
+    if let schedule { _ = try Timetable(schedule) }
+  }
+
+  package static func checkImage(_ text: String) throws(WarrenError) {
+    do { _ = try ImageReference(text) } catch { throw WarrenError(.invalidArgument, error.message) }
+  }
+}

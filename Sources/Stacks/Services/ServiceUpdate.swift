@@ -1,0 +1,167 @@
+package import ClusterModel
+package import ClusterStore
+import DataRules
+import ManagerCore
+import OCI
+import WarrenAPI
+package import WarrenProto
+
+/// A change to a service as it was asked for, checked as far as that is possible without the service.
+package struct ServiceUpdate: Sendable {
+  enum Change {
+    case scale(to: Int)
+    case spec(ServiceSpec)
+  }
+
+  let change: Change
+  /// The version the change was decided on; nil means any.
+  let version: UInt64?
+  /// Whether tasks are replaced though their template be the same.
+  private let isForced: Bool
+  private var renewsAnonymousVolumes = false
+  private var disposal = ClusterVolume.Disposal.trash
+  private var releasesPins = false
+  /// From a file, in which order and spelling mean nothing.
+  private var isDeclared = false
+  /// Set when the spec is one that the service had before: how it is rolled out again.
+  private var restoration: Rollout.Kind?
+
+  /// - Parameter spec: valid already.
+  init(to spec: ServiceSpec, version: UInt64, restoration: Rollout.Kind? = nil) {
+    change = .spec(spec)
+    self.version = version
+    isForced = false
+    isDeclared = true
+    self.restoration = restoration
+  }
+
+  package init(_ request: Warren_V1_UpdateServiceRequest) throws(WarrenError) {
+    version = request.version == 0 ? nil : request.version
+    isForced = request.force || request.renewAnonymousVolumes
+    (renewsAnonymousVolumes, releasesPins) = (request.renewAnonymousVolumes, request.releasePins)
+    if request.now { disposal = .delete }
+    switch (request.hasReplicas, request.hasSpec) {
+    case (true, false):
+      try ServiceSpec.validate(mode: .replicated(replicas: Int(request.replicas)))
+      change = .scale(to: Int(request.replicas))
+    case (false, true):
+      let spec = try ServiceSpec(wire: request.spec)
+      try spec.validate()
+      change = .spec(spec)
+    case (true, true): throw WarrenError(.invalidArgument, "both replicas and a spec are given; they may disagree; give one of the two")
+    case (false, false): throw WarrenError(.invalidArgument, "nothing to change is given; neither replicas nor a spec; give one of the two")
+    }
+  }
+
+  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  package func pathsToSurvey(for service: ClusterService, in view: StoreView) -> Set<String>? {
+    guard case .spec(let spec) = change else { return DataSurvey.pathsToSurvey(for: [service.spec], in: view) }
+    return DataSurvey.pathsToSurvey(for: [spec], in: view)
+  }
+
+  /// The service as it becomes.
+  package func apply(to old: ClusterService, in transaction: inout StoreTransaction, now: Timestamp) throws -> ClusterService {
+    let name = old.spec.name
+    try old.requireChangeable()
+    if let version, version != old.meta.version {
+      throw WarrenError(
+        .conflict,
+        "service \(name) was changed by someone else; it is at version \(old.meta.version), not \(version); read it again and repeat the change")
+    }
+    var new = old
+    switch change {
+    case .scale(let replicas):
+      guard case .replicated = old.spec.mode else {
+        throw WarrenError(.failedPrecondition, "service \(name) cannot be scaled; it is global, one task on every node; add or remove nodes")
+      }
+      new.spec.mode = .replicated(replicas: replicas)
+      try new.spec.validateModeOfJob()
+    case .spec(var spec):
+      if spec.name.lowercased() != name.lowercased() {
+        throw WarrenError(.invalidArgument, "service \(name) cannot be renamed to \(spec.name); tasks carry the name; create a new service instead")
+      }
+      if case (.replicated, .global) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
+      if case (.global, .replicated) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
+      if !isDeclared, old.spec.schedule == nil, spec.schedule != nil {
+        throw WarrenError(
+          .invalidArgument,
+          "service \(name) cannot become a scheduled job; that would remove its tasks; create a service for the job")
+      }
+      spec.name = name
+      spec.task = try PortAssignment.assigningPorts(of: spec.task, previous: old.spec.task, in: transaction.view)
+      try NetworkRules.bindNetworks(of: spec.task, service: old.id, previous: old.spec.task, in: &transaction)
+      var template = try SecretRules.bindSecrets(of: spec.task, previous: old.spec.task, in: &transaction)
+      if isDeclared, template.means(old.spec.task) { template = old.spec.task }
+      if isDeclared, restoration == nil, keepsTemplate(of: old, for: template, in: transaction.view) {
+        template = old.spec.task
+      }
+      for list in [\ServiceSpec.startsAfter, \.startsAfterCompletion, \.startsAfterStart]
+      where isDeclared && Set(spec[keyPath: list]) == Set(old.spec[keyPath: list]) {
+        spec[keyPath: list] = old.spec[keyPath: list]
+      }
+      spec.task = old.spec.task
+      new.spec = spec
+      if let restoration {
+        new.restore(template, as: restoration, at: now)
+      } else {
+        new.update(to: template, force: isForced, at: now)
+        // Deploying again is how a user retries, for example after a registry login.
+        if isDeclared, spec.stack != nil, new.rollout?.isPausedByFailure == true { try? new.resumeRollout() }
+      }
+    }
+    if renewsAnonymousVolumes { try VolumeRecords.renewAnonymousVolumes(of: old, disposal: disposal, in: &transaction) }
+    if releasesPins { try VolumeRecords.releasePins(of: &new, now: now, in: &transaction) }
+    return new
+  }
+
+  /// Whether the file is unchanged, and only the place or the version of the client makes the template differ.
+  private func keepsTemplate(of old: ClusterService, for declared: TaskSpec, in view: StoreView) -> Bool {
+    let stored = old.spec.task
+    var template = declared
+    // A laptop sends the same files without their original.
+    if template.container.options.livePaths.isEmpty {
+      template.container.options.livePaths = stored.container.options.livePaths
+    }
+    if template.means(stored) { return true }
+    // A migration of 0.2.0 must not run again only because this version reads its file with other defaults.
+    guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0,
+      StartGate.hasCompleted(old, in: view)
+    else {
+      return false
+    }
+    return template.withoutComposeDefaults.means(stored.withoutComposeDefaults)
+  }
+
+  private static func modeChange(of name: String) -> WarrenError {
+    WarrenError(.invalidArgument, "the mode of service \(name) cannot be changed; its tasks are placed by it; delete the service and create it anew")
+  }
+}
+
+extension TaskSpec {
+  fileprivate var withoutComposeDefaults: TaskSpec {
+    var task = self
+    task.liveness?.waitsForFirstSuccess = false
+    task.container.allowNewPrivileges = false
+    task.container.options.keepsFiles = false
+    task.container.options.livePaths = []
+    task.container.options.unsetEnv = []
+    task.container.updateSecretReferences { $1.isOwnedByUser = false }
+    return task
+  }
+
+  fileprivate func means(_ other: TaskSpec) -> Bool {
+    var (own, other) = (meaning, other.meaning)
+    guard (try? ImageReference(own.container.image)) == (try? ImageReference(other.container.image)) else { return false }
+    (own.container.image, other.container.image) = ("", "")
+    return own == other
+  }
+}
+
+extension ClusterService {
+  /// - Throws: `failedPrecondition` when it is being deleted.
+  package func requireChangeable() throws(WarrenError) {
+    if deleting {
+      throw WarrenError(.failedPrecondition, "service \(spec.name) is being deleted; it can no longer be changed; create it anew when it is gone")
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package import ClusterModel
+import ClusterStore
+import DataRules
+import WarrenAPI
+package import WarrenProto
+
+extension Deploy {
+  package static let mostServices = 256
+
+  /// Checks all that can be checked without the store.
+  package init(_ request: Warren_V1_ApplyServicesRequest, newID: () -> ServiceID) throws(WarrenError) {
+    self.init()
+    if request.hasIntent {
+      guard request.changes.isEmpty else {
+        throw .invalid("both changes and an intent are given", "they may disagree", "give one of the two")
+      }
+      intent = DeployIntent(wire: request.intent, isStack: !request.stack.isEmpty, isDryRun: request.dryRun)
+    }
+    let changes = intent?.servicesInScope ?? request.changes
+    if changes.isEmpty {
+      throw WarrenError(.invalidArgument, "no service is given; there is nothing to apply; give one at least")
+    }
+    if changes.count > Self.mostServices {
+      throw WarrenError(
+        .invalidArgument,
+        "\(changes.count) services are too many; at most \(Self.mostServices) are applied at once; apply fewer")
+    }
+    var names: Set<String> = []
+    for change in changes {
+      let spec = try ServiceSpec(wire: change.spec)
+      do { try spec.validate() } catch {
+        throw WarrenError(error.code, "service \(spec.name.quoted): \(error.message)")
+      }
+      if !names.insert(spec.name.lowercased()).inserted {
+        throw WarrenError(
+          .invalidArgument, "service \(spec.name) is given twice; it can be only one of them; leave one out")
+      }
+      var service = Service(spec: spec, version: change.version, newID: newID(), position: change.position)
+      for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }
+      service.recreates = change.recreate
+      service.starts = !change.noStart
+      services.append(service)
+    }
+    localNode = request.localNodeID.isEmpty ? nil : NodeID(request.localNodeID)
+    resources = try DeclaredResources(request)
+    ignoredServices = Set(request.inactiveServices.map { $0.lowercased() })
+    try setStack(from: request)
+  }
+
+  private mutating func setStack(from request: Warren_V1_ApplyServicesRequest) throws(WarrenError) {
+    let prunes = !request.pruneStack.isEmpty
+    guard !request.stack.isEmpty else {
+      // Clients of 0.2.0 name the stack only in labels.
+      let labels = Set(services.map(\.spec.stack))
+      stack = prunes ? request.pruneStack : labels.count == 1 ? services.first?.spec.stack : nil
+      pruning = prunes ? .services : .nothing
+      isFromOldClient = stack != nil
+      return
+    }
+    if let other = services.first(where: { $0.spec.stack != request.stack }) {
+      throw .invalid(
+        "service \(other.spec.name) cannot be deployed with stack \(request.stack.quoted)",
+        "its label \(ServiceSpec.stackLabel) does not name that stack", "set the label")
+    }
+    if prunes, request.pruneStack != request.stack {
+      throw .invalid("stack and prune_stack differ", "a deploy prunes only its own stack", "give both the same name")
+    }
+    stack = request.stack
+    let explicit = Set(request.explicitVolumeNames)
+    resources.derivedVolumeNames = Set(resources.volumes.map(\.name)).subtracting(explicit)
+    pruning = prunes ? .members : .nothing
+  }
+}
+
+extension RelativeMount {
+  fileprivate init(_ wire: Warren_V1_RelativeMount, of spec: ServiceSpec) throws(WarrenError) {
+    let origin = ClusterVolume.Origin(wire: wire.origin)
+    let isRelative = [".", "~"].contains(origin.path.prefix(1)) && origin.path.utf8.count <= 4096
+    let isBind = spec.task.container.mounts.contains { $0.target == wire.target && $0.kind == .bind }
+    guard isRelative, isBind else {
+      throw .invalid(
+        "the relative mount at \(wire.target.quoted) of service \(spec.name) is not valid",
+        "it needs a bind mount with that target, and a path that begins with . or ~", "correct the request")
+    }
+    self.init(target: wire.target, origin: origin)
+    isFile = wire.file
+    hasContent = wire.hasContent_p
+    usesLocal = wire.useLocal
+  }
+}
+
+extension RelativePaths {
+  mutating func resolve(_ services: inout [Deploy.Service], in transaction: inout StoreTransaction) throws {
+    var specs = services.map(\.spec)
+    try resolve(&specs, mounts: services.map(\.relativeMounts), in: &transaction)
+    for (index, spec) in specs.enumerated() { services[index].spec = spec }
+  }
+}

@@ -1,0 +1,289 @@
+package import ClusterModel
+package import ClusterStore
+package import DataRules
+import Ingress
+package import ManagerCore
+
+/// Makes the store what files declare, in one transaction: the plan of `apply`, `stack deploy` and `stack rollback`.
+/// Pure: a dry run is the same plan in a transaction that is not committed.
+package struct Deploy: Sendable {
+  package struct Context: Sendable {
+    let sealer: SecretSealer
+    let now: Timestamp
+    let survey: DataSurvey
+    let isDryRun: Bool
+
+    package init(sealer: SecretSealer, now: Timestamp, survey: DataSurvey = DataSurvey(), isDryRun: Bool = false) {
+      self.sealer = sealer
+      self.survey = survey
+      self.now = now
+      self.isDryRun = isDryRun
+    }
+  }
+
+  package struct Outcome: Sendable {
+    /// In the order in which they were declared.
+    package var services: [ServiceID] = []
+    /// All that changes beside those services, and what is missing.
+    package var findings: [Finding] = []
+    /// Deletes what was pruned, once no task uses it.
+    package var operation: OperationID?
+    package var paths: [ResolvedPath] = []
+
+    package init() {}
+  }
+
+  struct Service {
+    var spec: ServiceSpec
+    /// What the change was decided on; 0 means that there was no service of this name.
+    var version: UInt64
+    /// Should it have to be created.
+    let newID: ServiceID
+    var position = ""
+    var relativeMounts: [RelativeMount] = []
+    var recreates = false
+    var starts = true
+  }
+
+  enum Pruning {
+    case nothing
+    /// For clients of 0.2.0, which delete the other members themselves.
+    case services
+    case members
+  }
+
+  var services: [Service] = []
+  var resources = DeclaredResources()
+  package internal(set) var stack: String?
+  var pruning = Pruning.nothing
+  /// In lower case: services of the stack that are not declared, but are neither pruned nor reported.
+  var ignoredServices: Set<String> = []
+  /// The deploy that it returns to, if it is a rollback.
+  var restores: UInt64?
+  /// A rollback to an older deploy that has served is urgent, and its migrations have run. Any other deploy waits for
+  /// its jobs and follows its update strategy.
+  var rolloutKind = Rollout.Kind.update
+  /// Findings from before it is applied, such as what a rollback leaves as it is.
+  var remarks: [Finding] = []
+  /// The node on the client's machine.
+  var localNode: NodeID?
+  /// A client of 0.2.0 has resolved its relative paths itself.
+  var isFromOldClient = false
+  var intent: DeployIntent?
+
+  package var specs: [ServiceSpec] { services.map(\.spec) }
+
+  /// The deploy that a request's intent amounts to. Apply it in the transaction that `view` is from.
+  package func decided(in view: StoreView) throws -> Deploy {
+    var deploy = self
+    try intent?.decide(&deploy, in: view)
+    return deploy
+  }
+
+  /// The paths that the nodes have to be asked about first; nil when they need not be asked.
+  package func pathsToSurvey(in view: StoreView) -> Set<String>? {
+    DataSurvey.pathsToSurvey(for: services.map(\.spec), in: view)?.union(resources.volumes.compactMap(\.hostPath))
+  }
+
+  func localWorker(in view: StoreView) -> NodeID? {
+    localNode.flatMap(view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+  }
+
+  package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
+    var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
+    plan.remakesPaths = restores == nil
+    for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
+      if !service.spec.task.container.mounts.isEmpty { try DataAdoption.adoptData(of: service.id, in: &transaction) }
+    }
+    var deploy = self
+    for (index, service) in services.enumerated() {
+      guard let address = resources.externalHostAddress(for: service.spec.task, in: transaction.view) else { continue }
+      deploy.services[index].spec.task.bindPorts(to: address)
+    }
+    var relative = RelativePaths(plan: plan)
+    if services.contains(where: { !$0.relativeMounts.isEmpty }) {
+      try FeatureLevel.dataRecords.require(ofManagersAmong: transaction.view.nodes)
+      try relative.resolve(&deploy.services, in: &transaction)
+    }
+    deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
+    var outcome = try deploy.applyResolved(to: &transaction, plan, context)
+    // The finding about a relative path says all that the one about its mount would.
+    let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
+    outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
+    var seen: Set<Finding> = []
+    outcome.findings += relative.findings.filter { seen.insert($0).inserted }
+    outcome.paths = relative.resolved
+    try intent?.finish(&outcome, in: &transaction, now: context.now)
+    return outcome
+  }
+
+  private func applyResolved(
+    to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
+  ) throws -> Outcome {
+    try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction)
+    // While a manager is too old for stored stacks, a stack is only its label.
+    let isStored = transaction.view.supports(.operations)
+    if let stack, isStored { try StackRecords.prepareDeploy(ofStack: stack, in: &transaction) }
+    var outcome = Outcome()
+    if let stack, isStored, restores == nil {
+      try StackRecords.reclaim(resources.ownNames, forStack: stack, in: &transaction)
+    }
+    if let stack { outcome.findings = try resources.checkOwners(forStack: stack, in: transaction.view) }
+    outcome.findings += try remarks + resources.apply(to: &transaction, context)
+    let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
+    let undeclared = undeclaredServices(in: transaction.view)
+    for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
+    let before = transaction.view
+    outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
+    outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
+    if isFromOldClient, transaction.view.supports(.dataRecords) {
+      for service in services { try DataAdoption.markRelativePaths(of: service.spec, in: &transaction) }
+    }
+    for service in outcome.services.compactMap(transaction.view.service) {
+      try StartGate.refuseStartCycle(of: service, in: transaction.view)
+      try FixedAddressRules.check(of: service, in: transaction.view)
+    }
+    outcome.findings += try IngressRules.claimHosts(of: outcome.services, in: &transaction)
+    for secret in changedSecrets { outcome.findings += try Self.rollOut(secret, in: &transaction, now: context.now) }
+    guard isStored else { return outcome }
+    let pruned = pruning == .nothing ? [] : undeclared
+    if let stack {
+      if restores != nil {
+        try DeployHistory.restoreImageDigests(of: outcome.services, inStack: stack, before: before, in: &transaction)
+      }
+      outcome.findings += try StackRecords.disown(resources.externals, fromStack: stack, in: &transaction)
+      try DeployHistory.recordDeploy(
+        ofStack: stack, services: outcome.services, pruned: pruned, restores: restores, in: &transaction)
+    }
+    for id in outcome.services {
+      let isUpdated = rolloutKind == .update && before.service(id)?.revision != transaction.view.service(id)?.revision
+      try AwaitedJobs.bindJobs(of: id, isUpdated: isUpdated, in: &transaction)
+    }
+    if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
+    return outcome
+  }
+
+  /// The findings of a dry run about where the tasks would go, and the volumes that they would use.
+  package func previewPlacement(
+    of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
+  ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
+    var preview = try PlacementPreview.previewPlacement(of: outcome.services, now: now, in: transaction)
+    for (index, finding) in preview.findings.enumerated() {
+      let service = services.first { $0.spec.name.lowercased() == finding.object.name.lowercased() }
+      preview.findings[index].position = service?.position ?? ""
+    }
+    return preview
+  }
+
+  private func undeclaredServices(in view: StoreView) -> [ClusterService] {
+    guard let stack else { return [] }
+    let known = ignoredServices.union(services.map { $0.spec.name.lowercased() })
+    return view.services(ofStack: stack).filter { !$0.deleting && !known.contains($0.spec.name.lowercased()) }
+  }
+
+  private func retire(_ service: ClusterService, in transaction: inout StoreTransaction) throws -> Finding {
+    let object = ObjectName(.service, service.spec.name)
+    if pruning == .nothing { return Finding(.orphaned, object, text: "the file no longer has \(object)") }
+    var service = service
+    service.deleting = true
+    // A declared service may publish its port.
+    service.spec.task.ports.removeAll(where: \.isMesh)
+    try transaction.put(service)
+    return Finding(.deleted, object)
+  }
+
+  private func apply(_ declared: Service, to transaction: inout StoreTransaction, now: Timestamp) throws -> ServiceID {
+    let name = declared.spec.name
+    guard let old = transaction.view.service(named: name) else {
+      if declared.version != 0 {
+        throw WarrenError(
+          .conflict, "service \(name) was deleted by someone else; read again what there is, and repeat the change")
+      }
+      var created = try ServiceCreation.createService(id: declared.newID, spec: declared.spec, in: &transaction)
+      if stack != nil, !declared.starts {
+        created.waitsToStart = true
+        created.request(.stop)
+        try transaction.put(created)
+      }
+      return created.id
+    }
+    if declared.version == 0 {
+      if old.deleting { throw old.nameIsTaken }
+      throw WarrenError(.conflict, "service \(name) was created by someone else; read it, and repeat the change")
+    }
+    try Self.checkOwner(of: old.spec, declared.spec)
+    let restoration = restores == nil ? nil : rolloutKind
+    let update = ServiceUpdate(to: declared.spec, version: declared.version, restoration: restoration)
+    var new = try update.apply(to: old, in: &transaction, now: now)
+    if stack != nil, restores == nil, !ignoredServices.contains(name.lowercased()) {
+      new.takePulledImage(since: old, at: now)
+      if declared.recreates, new.revision == old.revision {
+        new.update(to: new.spec.task, force: true, at: now)
+        new.imageDigests[new.revision] = old.imageDigests[old.revision]
+      }
+      if declared.starts {
+        new.request(.start)
+        try ControlRules.startEndedTasks(of: new, now: now, in: &transaction)
+      }
+    }
+    // The deploy as a whole was decided on what there was.
+    if new == old { try transaction.check(old) } else { try transaction.put(new) }
+    if restores == nil { try AwaitedJobs.followUpdate(ofJob: old, to: new, in: &transaction) }
+    return new.id
+  }
+
+  /// A stack and a named project replace only their own services.
+  static func checkOwner(of old: ServiceSpec, _ new: ServiceSpec) throws(WarrenError) {
+    if old.stack != new.stack {
+      throw WarrenError(
+        .alreadyExists,
+        "service \(old.name) exists and belongs to \(old.stack.map { "stack \($0)" } ?? "no stack"); "
+          + "nothing was changed; delete it, or choose another name")
+    }
+    guard let project = old.labels[ServiceSpec.projectLabel], let other = new.labels[ServiceSpec.projectLabel],
+      other != project
+    else { return }
+    throw WarrenError(
+      .alreadyExists,
+      "service \(old.name) belongs to project \(project), not to \(other); nothing was changed; "
+        + "use 'warren stack deploy', which keeps projects apart")
+  }
+
+  /// Gives the new value to the users that the deploy does not declare, such as those of other stacks.
+  private static func rollOut(
+    _ name: ObjectName, in transaction: inout StoreTransaction, now: Timestamp
+  ) throws -> [Finding] {
+    guard let kind = name.secretKind, let secret = transaction.view.secret(kind, named: name.name) else { return [] }
+    var done: Set<ServiceID> = []
+    while case let rolled = try SecretRules.rollOut(secret.id, skipping: done, now: now, in: &transaction),
+      !rolled.isEmpty
+    {
+      done.formUnion(rolled)
+    }
+    return done.compactMap { transaction.view.service($0)?.spec.name }.sorted().map {
+      Finding(.updated, ObjectName(.service, $0), text: "service \($0) is updated, because it uses \(name)")
+    }
+  }
+
+  /// The deploy's own transaction cannot delete networks and secrets: tasks still use them then.
+  private func prune(
+    after services: [ClusterService], in transaction: inout StoreTransaction, _ outcome: inout Outcome
+  ) throws {
+    guard let stack = stack.flatMap(transaction.view.stack) else { return }
+    let declared = resources.ownNames.union(resources.externals.map(\.lowercased))
+    let undeclared = stack.members.filter { $0.kind != .service && !declared.contains($0.lowercased) }
+    let users = transaction.view.volumeUsers()
+    let deleted = Set(services.map(\.spec.name))
+    for member in undeclared where member.kind == .volume {
+      guard let volume = transaction.view.volume(named: member.name), deleted.isSuperset(of: users[volume.id] ?? [])
+      else { continue }
+      outcome.findings.append(volume.keptFinding)
+    }
+    let pruned = undeclared.filter { $0.kind != .volume }
+    if services.isEmpty, pruned.isEmpty { return }
+    let operation = ClusterOperation(
+      id: .random(), .pruneStack(services: services.map(\.id), resources: pruned), subject: stack.name)
+    outcome.operation = try Operations.start(operation, in: &transaction)
+    outcome.findings += pruned.map { Finding(.pruned, $0, text: "\($0) is deleted once no task uses it") }
+  }
+}

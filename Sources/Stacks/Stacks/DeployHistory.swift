@@ -1,0 +1,121 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+
+/// A stack's history of deploys.
+package enum DeployHistory {
+  /// Adds the stack as it is now to its history, unless that is what the current deploy says.
+  /// - Parameter services: the declared ones. Those of the deploy before that still exist are added.
+  static func recordDeploy(
+    ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?,
+    in transaction: inout StoreTransaction
+  ) throws {
+    var stack = transaction.view.stack(name) ?? ClusterStack(name: name)
+    let last = transaction.view.currentDeploy(of: stack)
+    let services = StackRecords.updateMembers(of: &stack, in: transaction).filter {
+      ids.contains($0.id) || last?.images[$0.spec.name] != nil
+    }
+    for service in pruned {
+      stack.prunedImages[service.spec.task.container.image] = service.imageDigests[service.revision]
+    }
+    var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: transaction.view)
+    deploy.restores = restores
+    deploy.changes = deploy.differences(from: last ?? StackDeploy(stack: name, number: 0))
+    let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
+    if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
+      if let last, DeployHistory.hasFailed(last, of: stack, in: transaction.base) {
+        stack.failedDeploys.append(last.number)
+      }
+      // A second rollback undoes the first, and never goes further back by itself.
+      let candidates = restores == nil ? stack.deploys : Array(stack.deploys.suffix(1))
+      deploy.previous = candidates.last { !stack.failedDeploys.contains($0) }
+      try append(deploy, to: &stack, in: &transaction)
+    }
+    // Also when it is unchanged, so that a deletion that begins meanwhile makes the deploy start over.
+    if !stack.members.isEmpty { try transaction.put(stack) }
+  }
+
+  /// A service that a rollback creates again runs the image that it ran before, wherever its tag points now.
+  static func restoreImageDigests(
+    of ids: [ServiceID], inStack name: String, before: StoreView, in transaction: inout StoreTransaction
+  ) throws {
+    for var service in ids.compactMap(transaction.view.service) where before.service(service.id) == nil {
+      service.imageDigests[service.revision] =
+        transaction.view.stack(name)?.prunedImages[service.spec.task.container.image]
+      try transaction.put(service)
+    }
+  }
+
+  /// The caller stores the stack.
+  static func append(_ deploy: StackDeploy, to stack: inout ClusterStack, in transaction: inout StoreTransaction)
+    throws
+  {
+    try transaction.put(deploy)
+    stack.deploys.append(deploy.number)
+    let surplus = max(0, stack.deploys.count - ClusterStack.mostDeploys)
+    try dropDeploys(Array(stack.deploys.filter { $0 != deploy.previous }.prefix(surplus)), of: &stack, in: &transaction)
+  }
+
+  /// Also removes the secret values that only these deploys kept. The caller stores the stack.
+  static func dropDeploys(_ numbers: [UInt64], of stack: inout ClusterStack, in transaction: inout StoreTransaction)
+    throws
+  {
+    let dropped = transaction.view.deploys(of: stack).filter { numbers.contains($0.number) }
+    for deploy in dropped { try transaction.remove(deploy) }
+    stack.deploys.removeAll(where: numbers.contains)
+    stack.failedDeploys.removeAll(where: numbers.contains)
+    let images = Set(transaction.view.deploys(of: stack).flatMap(\.images.values))
+    stack.prunedImages = stack.prunedImages.filter { images.contains($0.key) }
+    try SecretRules.removeUnusedValues(among: dropped.flatMap(\.secrets).map(\.currentValue), in: &transaction)
+  }
+
+  static func snapshot(of services: [ClusterService], as number: UInt64, of stack: ClusterStack, in view: StoreView)
+    -> StackDeploy
+  {
+    var deploy = StackDeploy(stack: stack.name, number: number)
+    for var spec in services.map(\.spec) {
+      deploy.images[spec.name] = spec.task.container.image
+      spec.task = spec.task.withoutSecretVersions
+      deploy.services.append(spec)
+    }
+    let used = view.resources(usedBy: deploy.services)
+    deploy.volumes = used.filter { $0.kind == .volume }.map(\.name).sorted()
+    for member in stack.members where used.contains(member) {
+      if let kind = member.secretKind, var secret = view.secret(kind, named: member.name) {
+        secret.meta = Meta()
+        secret.bindings = 0
+        deploy.secrets.append(secret)
+      } else if member.kind == .network, var network = view.network(named: member.name) {
+        network.meta = Meta()
+        network.bindings = 0
+        deploy.networks.append(network)
+      }
+    }
+    let labelBytes = deploy.services.flatMap(\.labels).reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
+    let bytes = deploy.services.reduce(labelBytes) { $0 + $1.task.approximateBytes }
+    if bytes > StackDeploy.mostSpecBytes { deploy.services = [] }
+    return deploy
+  }
+
+  /// Whether a rollout of the deploy is paused or staged, was rolled back, or waits for a job.
+  package static func hasFailed(_ deploy: StackDeploy, of stack: ClusterStack, in view: StoreView) -> Bool {
+    guard deploy.number == stack.deploys.last else { return stack.failedDeploys.contains(deploy.number) }
+    return deploy.images.keys.compactMap(view.service(named:)).contains { service in
+      if service.awaitsJobs, !StartGate.blockers(of: service, in: view).isEmpty { return true }
+      guard let rollout = service.rollout else { return false }
+      if deploy.has(service.spec.task, for: service) { return [.paused, .staged].contains(rollout.state) }
+      guard rollout.kind == .rollback, let left = service.template(of: rollout.from) else { return false }
+      return deploy.has(left, for: service)
+    }
+  }
+}
+
+extension StackDeploy {
+  /// Whether this is the template that the deploy gave the service.
+  fileprivate func has(_ template: TaskSpec, for service: ClusterService) -> Bool {
+    let hasOtherValue = template.container.secretReferences.contains { _, reference in
+      secrets.contains { $0.id == reference.secretID && $0.version != reference.version }
+    }
+    return !hasOtherValue && services.first { $0.name == service.spec.name }?.task == template.withoutSecretVersions
+  }
+}

@@ -1,0 +1,95 @@
+package import ClusterModel
+package import ClusterStore
+import Ingress
+import ManagerCore
+package import WarrenProto
+
+/// `warren ingress enable`. What the request does not name stays as it is, also a user's changes to the proxy.
+package struct IngressChange: Sendable {
+  private let request: Warren_V1_EnableIngressRequest
+  private let newID: ServiceID
+  private let address: FloatingAddress?
+
+  /// - Parameters:
+  ///   - newID: for the proxy, if it has to be created.
+  ///   - address: the request's floating address, once the nodes have checked it.
+  package init(_ request: Warren_V1_EnableIngressRequest, newID: ServiceID, address: FloatingAddress? = nil) {
+    self.request = request
+    self.newID = newID
+    self.address = address
+  }
+
+  /// The settings as they become.
+  package func settings(in view: StoreView) throws(WarrenError) -> IngressSettings {
+    var settings = view.ingressSettings ?? IngressSettings(email: "")
+    if request.hasEmail { settings.email = request.email }
+    if request.hasAcmeServer { settings.acmeServer = request.acmeServer }
+    if request.hasAcmeCa { settings.acmeCA = try IngressSettings.normalizedCA(request.acmeCa) }
+    if request.hasImage { settings.image = request.image }
+    if request.hasAddress { settings.address = address }
+    if request.clearConstraints_p || !request.constraints.isEmpty { settings.constraints = [] }
+    for text in request.constraints { settings.constraints.append(try Constraint(parsing: text).description) }
+    try settings.validate()
+    return settings
+  }
+
+  /// Stores the settings and deploys the stack.
+  /// - Returns: a warning for each host name that will not be served.
+  package func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {
+    let view = transaction.view
+    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    try Self.checkStack(in: view)
+    let settings = try settings(in: view)
+    let old = view.ingressProxy
+    var spec = old?.spec ?? IngressStack().spec
+    spec.task.container.image = settings.image
+    spec.task.placement.constraints = settings.constraints
+    try spec.validate()
+    if old?.spec.task.placement != spec.task.placement { try Self.checkNodes(for: spec.task, in: view) }
+    try IngressRules.setIngress(settings, in: &transaction)
+
+    var deploy = Deploy()
+    deploy.stack = IngressProxy.stack
+    deploy.services = [Deploy.Service(spec: spec, version: old?.meta.version ?? 0, newID: newID)]
+    if old == nil {
+      var network = ClusterNetwork(id: .random(), name: IngressStack.network)
+      network.labels = IngressStack.labels
+      deploy.resources.networks = [network]
+    }
+    _ = try deploy.apply(to: &transaction, context)
+    return transaction.view.declaredHosts.compactMap { $0.finding($0.problem) }
+  }
+
+  private static func checkStack(in view: StoreView) throws {
+    try view.stack(IngressProxy.stack)?.requireDeployable()
+    guard view.ingressProxy == nil,
+      let other = view.service(named: IngressProxy.service) ?? view.services(ofStack: IngressProxy.stack).first
+    else { return }
+    throw WarrenError(
+      .alreadyExists,
+      "the ingress needs the stack name \(IngressProxy.stack), which service \(other.spec.name) uses; "
+        + "nothing was changed; deploy that under another name, and delete it")
+  }
+
+  private static func checkNodes(for proxy: TaskSpec, in view: StoreView) throws(WarrenError) {
+    let nodes = Set(view.workers(matching: proxy.placement.constraints).map(\.id))
+    if nodes.isEmpty {
+      throw WarrenError(
+        .failedPrecondition,
+        "no worker can run the proxy; nothing was changed; join one, or compare --constraint with 'warren node list'")
+    }
+    for service in view.services where !service.spec.task.isIngressProxy {
+      guard let port = service.spec.task.ports.first(where: { proxy.ports.contains(where: $0.conflicts) }) else {
+        continue
+      }
+      let live = view.tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }
+      let taken = nodes.intersection(live.compactMap(\.nodeID))
+      guard port.isMesh || !taken.isEmpty else { continue }
+      throw WarrenError(
+        .alreadyExists,
+        "the ingress needs port \(port.hostPort), which service \(service.spec.name) publishes on "
+          + "\(port.isMesh ? "every node" : taken.abridgedList); nothing was changed; remove that port or service"
+          + (port.isMesh ? "" : ", or choose other nodes with --constraint"))
+    }
+  }
+}

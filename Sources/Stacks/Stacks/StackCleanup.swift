@@ -1,0 +1,190 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import Orchestration
+
+/// Decides the next step of a stack's deletion or prune. Pure. It keeps no state of its own, so any leader can go on.
+struct StackCleanup {
+  enum Progress {
+    /// There is more to do at once.
+    case advanced
+    /// Tasks have to stop, or a rollout or a copy has to end.
+    case waitsForStore
+    /// A node that has data to delete has no session yet.
+    case waitsForNode
+    case done
+  }
+
+  private enum Verdict {
+    case delete
+    case keep
+    case wait
+  }
+
+  let id: OperationID
+  let isConnected: (NodeID) -> Bool
+  let now: () -> Timestamp
+
+  func advance(in transaction: inout StoreTransaction) throws -> Progress {
+    var operation = try transaction.view.findOperation(id.rawValue)
+    if operation.step == .cleaningUp { return .done }
+    let progress = try advance(&operation, in: &transaction)
+    if progress == .done { operation.step = .cleaningUp }
+    try transaction.put(operation)
+    return progress
+  }
+
+  private func advance(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws -> Progress {
+    if try markServices(of: &operation, in: &transaction) { return .advanced }
+    if operation.services.contains(where: { transaction.view.service($0) != nil }) {
+      operation.step = .stopping
+      return .waitsForStore
+    }
+    if operation.kind == .deleteStack { try StackRecords.syncStack(operation.subject, in: &transaction) }
+    // Only members are ever deleted: one may have become external since the operation began.
+    let members = transaction.view.labelledMembers()[operation.subject] ?? []
+    let ordered = members.filter { $0.kind == .network } + members.filter { $0.secretKind != nil }
+    let resources = ordered.filter { operation.deletes($0) }
+    guard try delete(resources, of: &operation, in: &transaction) else {
+      operation.step = .waiting
+      return .waitsForStore
+    }
+    if let wait = try finishVolumes(among: members, of: &operation, in: &transaction) { return wait }
+    try StackRecords.syncStack(operation.subject, in: &transaction)
+    return .done
+  }
+
+  /// Marks as many services for deletion as fit one log entry.
+  /// - Returns: false when all were marked already.
+  private func markServices(
+    of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    guard case .deleteStack(var services, let volumes, let stage) = operation.work else { return false }
+    let all = transaction.view.services(ofStack: operation.subject)
+    for service in all where !services.contains(service.id) {
+      services.append(service.id)
+      operation.findings.append(Finding(.deleted, ObjectName(.service, service.spec.name)))
+    }
+    operation.work = .deleteStack(services: services, volumes: volumes, stage)
+    let unmarked = all.filter { !$0.deleting }
+    var budget = TransactionBudget()
+    // Waiting services first, because deleting what they wait for would start them.
+    for var service in unmarked.filter(\.mayWaitForOthers) + unmarked.filter({ !$0.mayWaitForOthers }) {
+      guard budget.take(service) else { break }
+      service.deleting = true
+      try transaction.put(service)
+      operation.step = .stopping
+    }
+    return !unmarked.isEmpty
+  }
+
+  /// - Returns: false when some have to wait for their last users.
+  private func delete(
+    _ resources: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    let view = transaction.view
+    let networkUsers = view.networkUsers()
+    let secretUsers = SecretUsage.secretUsers(in: view)
+    let decided = Set(operation.findings.map(\.object))
+    var isComplete = true
+    for resource in resources where !decided.contains(resource) {
+      let secret = resource.secretKind.flatMap { view.secret($0, named: resource.name) }
+      if let secret, !SecretUsage.certificateNames(using: secret, in: view).isEmpty {
+        operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a certificate uses it"))
+        continue
+      }
+      let users = secret.map { secretUsers[$0.id] } ?? networkUsers[resource.name.lowercased()]
+      switch verdict(on: resource, users: users ?? [], stack: operation.subject, in: view) {
+      case .wait: isComplete = false
+      case .keep:
+        operation.findings.append(
+          Finding(.kept, resource, text: "\(resource) is kept, because a service still uses it"))
+      case .delete:
+        if let secret {
+          try SecretRules.prune(secret, in: &transaction)
+        } else if let network = view.network(named: resource.name) {
+          try transaction.remove(network)
+        }
+        operation.findings.append(Finding(.deleted, resource))
+      }
+    }
+    return isComplete
+  }
+
+  /// Waits only for users that are leaving: deleted services, and the stack's own that roll to a template without it.
+  private func verdict(on resource: ObjectName, users: [String], stack: String, in view: StoreView) -> Verdict {
+    if users.isEmpty { return .delete }
+    let areLeaving = users.compactMap(view.service(named:)).allSatisfy { user in
+      user.deleting || user.spec.stack == stack && !view.resources(usedBy: [user.spec]).contains(resource)
+    }
+    return areLeaving ? .wait : .keep
+  }
+
+  /// Deletes the volumes if that was asked for, and reports those that stay.
+  /// - Returns: what it has to wait for first; nil when it is done.
+  private func finishVolumes(
+    among members: [ObjectName], of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> Progress? {
+    guard case .deleteStack(_, let disposal, _) = operation.work else { return nil }
+    let view = transaction.view
+    let named = members.filter { $0.kind == .volume }.compactMap { view.volume(named: $0.name) }
+    let deleted = Set(operation.findings.map(\.object))
+    let unnamed = view.volumes.filter { volume in
+      let wasUsed = volume.lastUsers.contains { $0.stack == operation.subject }
+      if let owner = volume.owner { return deleted.contains(ObjectName(.service, owner.serviceName)) || wasUsed }
+      return volume.isPath && volume.hasData && wasUsed
+    }
+    let volumes = Set(named + unnamed).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+    let users = view.volumeUsers()
+    let unwanted = volumes.filter { volume in
+      // As under Compose, the files of a path are the user's, also where a volume holds them.
+      disposal != nil && !volume.isPath && volume.origin == nil
+        && (users[volume.id] ?? []).allSatisfy { view.service(named: $0)?.deleting != false }
+    }
+    if unwanted.contains(where: { $0.transfer != nil || users[$0.id] != nil }) { return .waitsForStore }
+    let unreachable = unwanted.filter { $0.hasData && $0.nodeID.map(isConnected) == false }
+    if unreachable.contains(where: { $0.nodeID.flatMap(view.node)?.state == .ready }) { return .waitsForNode }
+    for volume in volumes {
+      guard unwanted.contains(volume), !unreachable.contains(volume) else {
+        var kept = volume.keptFinding
+        if disposal != nil, let origin = volume.origin, !volume.isPath {
+          let path = origin.path.isEmpty ? "a relative path" : origin.path
+          kept.text += ", because it holds \(path); to delete it: warren volume delete \(volume.name)"
+        } else if disposal != nil, !volume.isPath, let user = users[volume.id]?.first {
+          kept.text += ", because service \(user) uses it"
+        }
+        operation.findings.append(kept)
+        continue
+      }
+      try VolumeRecords.discard(volume, now: now(), in: &transaction)
+      let location = volume.location(toTrash: disposal == .trash && view.supports(.dataRecords), now: now())
+      if let location, volume.hasData || isConnected(location.node) {
+        operation.garbage.append(location)
+      }
+      let text = "\(volume.placeText) was deleted" + (volume.options.isEmpty ? "" : "; what it mounted stays")
+      operation.findings.append(Finding(.deleted, ObjectName(.volume, volume.name), on: volume.nodeID, text: text))
+    }
+    if let volume = unreachable.first {
+      operation.failure = ClusterOperation.Failure(
+        WarrenError(
+          .failedPrecondition,
+          "\(volume.placeText) was not deleted, because its node cannot be reached; the rest of the stack was; "
+            + "repeat the command when the node is back, or use 'warren volume delete --force \(volume.name)'"))
+    }
+    return nil
+  }
+}
+
+extension ClusterOperation {
+  fileprivate var services: [ServiceID] {
+    switch work {
+    case .deleteStack(let services, _, _), .pruneStack(let services, _, _): services
+    default: []
+    }
+  }
+
+  fileprivate func deletes(_ resource: ObjectName) -> Bool {
+    if case .pruneStack(_, let resources, _) = work { resources.contains(resource) } else { kind == .deleteStack }
+  }
+}

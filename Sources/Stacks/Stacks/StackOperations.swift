@@ -1,0 +1,71 @@
+package import ClusterModel
+package import ClusterStore
+import Ingress
+package import ManagerCore
+
+/// Starts, runs and ends the deletions and prunes of stacks. `StackCleanup` decides their steps.
+package enum StackOperations {
+  /// - Parameter volumes: nil keeps them.
+  /// - Returns: the deletion that is under way, if there is one.
+  package static func startDeletion(
+    of name: String, volumes: ClusterVolume.Disposal? = nil, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    try FeatureLevel.operations.require(ofManagersAmong: transaction.view.nodes)
+    if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
+      if volumes != nil, case .deleteStack(let services, nil, _) = running.work {
+        // It may have passed the volumes already.
+        running.work = .deleteStack(services: services, volumes: volumes, .waiting)
+        running.findings.removeAll { $0.object.kind == .volume }
+        try transaction.put(running)
+      }
+      return running.id
+    }
+    try StackRecords.syncStack(name, in: &transaction)
+    var stack = try transaction.view.findStack(name)
+    if name == IngressProxy.stack { try IngressRules.setIngress(nil, in: &transaction) }
+    stack.deleting = true
+    try transaction.put(stack)
+    let operation = ClusterOperation(id: .random(), .deleteStack(services: [], volumes: volumes), subject: name)
+    return try Operations.start(operation, in: &transaction)
+  }
+
+  package static func endDeletion(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws {
+    guard operation.kind == .deleteStack, var stack = transaction.view.stack(operation.subject) else { return }
+    stack.deleting = false
+    try transaction.put(stack)
+    try StackRecords.syncStack(stack.name, in: &transaction)
+  }
+
+  package static func run(_ id: OperationID, _ context: OperationContext) async throws {
+    let cleanup = StackCleanup(id: id, isConnected: context.nodes.isConnected, now: context.store.now)
+    while true {
+      try Task.checkCancellation()
+      let changes = context.store.watch(.matching(\.mayFreeResources)).changes
+      defer { changes.finish() }
+      switch try await context.update({ try cleanup.advance(in: &$0) }) {
+      case .advanced: break
+      case .waitsForStore: _ = try? await changes.nextBatch()
+      case .waitsForNode: try await context.pause()
+      case .done: return
+      }
+    }
+  }
+
+  /// - Returns: the deletion of its stack; nil when there is none.
+  package static func disableIngress(in transaction: inout StoreTransaction) throws -> OperationID? {
+    if transaction.view.ingressProxy != nil { return try startDeletion(of: IngressProxy.stack, in: &transaction) }
+    try IngressRules.setIngress(nil, in: &transaction)
+    return transaction.view.unfinishedOperation(.deleteStack, of: IngressProxy.stack)?.id
+  }
+}
+
+extension StoreChange {
+  fileprivate var mayFreeResources: Bool {
+    switch self {
+    case .service, .volume: true
+    case .task(let old, let new):
+      old?.desiredState != new?.desiredState || old?.status.state.isTerminal != new?.status.state.isTerminal
+    default: false
+    }
+  }
+}

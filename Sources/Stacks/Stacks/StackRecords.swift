@@ -1,0 +1,95 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+/// Keeps a stack's object in step with its members.
+package enum StackRecords {
+  /// Creates, updates or removes the stack's object. Services without a history, such as those that 0.2.0 deployed,
+  /// become its first deploy. No task is touched.
+  /// - Parameter members: those of `labelledMembers`, if the caller has them.
+  package static func syncStack(_ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction)
+    throws
+  {
+    let stored = transaction.view.stack(name)
+    var stack = stored ?? ClusterStack(name: name)
+    let services = updateMembers(of: &stack, to: members, in: transaction)
+    if stack.members.isEmpty || stack.deleting {
+      try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
+    } else if stack.deploys.isEmpty, !services.isEmpty {
+      var deploy = DeployHistory.snapshot(of: services, as: 1, of: stack, in: transaction.view)
+      deploy.isAdopted = true
+      try DeployHistory.append(deploy, to: &stack, in: &transaction)
+      // 0.2.0 did not record which job an update waits for.
+      for service in services where service.isUpdatingAfterJobs {
+        try AwaitedJobs.bindJobs(of: service.id, isUpdated: true, in: &transaction)
+      }
+    }
+    if stack.members.isEmpty, !stack.deleting {
+      if let stored { try transaction.remove(stored) }
+    } else if stack != stored {
+      try transaction.put(stack)
+    }
+  }
+
+  /// Adopts the stack if the leader has not yet, so that the deploy can be rolled back.
+  static func prepareDeploy(ofStack name: String, in transaction: inout StoreTransaction) throws {
+    try transaction.view.stack(name)?.requireDeployable()
+    try syncStack(name, in: &transaction)
+  }
+
+  /// Takes the stack's label from what its file now calls external, so that the stack can never delete it.
+  static func disown(_ externals: [ObjectName], fromStack name: String, in transaction: inout StoreTransaction) throws
+    -> [Finding]
+  {
+    let disowned = try externals.filter { try relabel($0, from: name, to: nil, in: &transaction) }
+    if var stack = transaction.view.stack(name), !disowned.isEmpty {
+      stack.disowned = Set(stack.disowned + disowned.map(\.lowercased)).sorted()
+      try transaction.put(stack)
+    }
+    return disowned.map { Finding(.disowned, $0, text: "\($0) is now external, and no longer belongs to the stack") }
+  }
+
+  /// Takes back what the stack has disowned and its file declares again. It never takes what it did not create.
+  /// - Parameter declared: in lower case.
+  static func reclaim(_ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction)
+    throws
+  {
+    guard var stack = transaction.view.stack(name), !stack.disowned.isEmpty else { return }
+    for object in stack.disowned where declared.contains(object) {
+      _ = try relabel(object, from: nil, to: name, in: &transaction)
+    }
+    stack.disowned.removeAll(where: declared.contains)
+    try transaction.put(stack)
+  }
+
+  /// - Returns: false when the object does not exist, or has another label than `old`.
+  private static func relabel(
+    _ name: ObjectName, from old: String?, to new: String?, in transaction: inout StoreTransaction
+  ) throws -> Bool {
+    func relabel<Object: StoreObject>(_ object: Object?, _ labels: WritableKeyPath<Object, [String: String]>) throws
+      -> Bool
+    {
+      guard var object, object[keyPath: labels][ServiceSpec.stackLabel] == old else { return false }
+      object[keyPath: labels][ServiceSpec.stackLabel] = new
+      try transaction.put(object)
+      return true
+    }
+    if let kind = name.secretKind { return try relabel(transaction.view.secret(kind, named: name.name), \.labels) }
+    if name.kind == .network { return try relabel(transaction.view.network(named: name.name), \.labels) }
+    return try relabel(transaction.view.volume(named: name.name), \.labels)
+  }
+
+  /// - Returns: the services that are not being deleted.
+  static func updateMembers(
+    of stack: inout ClusterStack, to members: [ObjectName]? = nil, in transaction: StoreTransaction
+  ) -> [ClusterService] {
+    stack.members = members ?? transaction.view.labelledMembers()[stack.name] ?? []
+    // An object that is later created under the name of a deleted one was never the stack's.
+    stack.disowned.removeAll { !transaction.view.contains($0) }
+    let names = stack.members.filter { $0.kind == .service }.map(\.name)
+    let services = names.compactMap(transaction.view.service(named:)).filter { !$0.deleting }
+    stack.borrowed = transaction.view.resources(usedBy: services.map(\.spec)).subtracting(stack.members).sorted()
+    return services
+  }
+}
