@@ -26,9 +26,7 @@ package enum StartOrder {
   }
 
   static func validate(_ names: [String], of service: String) throws(WarrenError) {
-    if names.count > mostNames {
-      throw .invalid("\(names.count) services to start after are too many", "at most \(mostNames) are allowed", "name fewer")
-    }
+    try names.validateCount(atMost: mostNames, of: "services to start after", remedy: "name fewer")
     var seen: Set<String> = []
     for name in names {
       let what = "starts-after \(name.quoted) is not valid"

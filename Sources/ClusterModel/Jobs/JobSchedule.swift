@@ -16,7 +16,7 @@ extension ServiceSpec {
     guard let schedule else { return }
     _ = try CronExpression(schedule.expression)
     if schedule.timeout < .zero || schedule.timeout > .seconds(8760 * 3600) {
-      throw .invalid("the job timeout is not valid", "it is out of range", "use 0s for none, or at most 8760h")
+      throw .outOfRange("the job timeout", use: "0s for none, or at most 8760h")
     }
     try validateModeOfJob()
     if !task.ports.isEmpty {

@@ -25,8 +25,8 @@ extension ClusterNode {
     let remedy = "use 1 to 253 letters, digits, dots, hyphens and underscores, beginning with a letter or digit (--node-id)"
     if text.isEmpty { throw .invalid(what, "it is empty", remedy) }
     if text.utf8.count > 253 { throw .invalid(what, "it has \(text.utf8.count) characters", remedy) }
-    if let bad = text.unicodeScalars.first(where: { !($0.isASCIIAlphanumeric || "._-".unicodeScalars.contains($0)) }) {
-      throw .invalid(what, "it contains \(String(bad).quoted)", remedy)
+    if let bad = text.firstForbidden(allowing: "._-") {
+      throw .invalid(what, "it contains \(bad.quoted)", remedy)
     }
     if text.unicodeScalars.first?.isASCIIAlphanumeric != true { throw .invalid(what, "it does not begin with a letter or digit", remedy) }
   }

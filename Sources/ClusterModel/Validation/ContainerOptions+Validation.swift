@@ -2,7 +2,7 @@ extension ContainerOptions {
   /// - Throws: `invalidArgument` naming the value that is wrong.
   func validate() throws(WarrenError) {
     func require(_ values: [String], _ what: String, _ remedy: String, _ isValid: (String) -> Bool) throws(WarrenError) {
-      if values.count > 256 { throw .invalid("\(values.count) values of \(what) are too many", "at most 256 are allowed", "use fewer") }
+      try values.validateCount(atMost: 256, of: "values of \(what)")
       guard let bad = values.first(where: { !isValid($0) }) else { return }
       throw WarrenError(.invalidArgument, "\(what) \(bad.quoted) is not valid; \(remedy)")
     }
@@ -29,14 +29,14 @@ extension ContainerOptions {
     }
     for hook in postStart + preStop { try hook.validate() }
     if cpuShares != 0, !(2...262_144).contains(cpuShares) {
-      throw .invalid("CPU shares \(cpuShares) is not valid", "it is out of range", "use 2 to 262144")
+      throw .outOfRange("CPU shares \(cpuShares)", use: "2 to 262144")
     }
     if !(-1000...1000).contains(oomScoreAdjust) {
-      throw .invalid("OOM score adjustment \(oomScoreAdjust) is not valid", "it is out of range", "use -1000 to 1000")
+      throw .outOfRange("OOM score adjustment \(oomScoreAdjust)", use: "-1000 to 1000")
     }
     if memorySwapBytes < -1 { throw .invalid("the swap limit is not valid", "it is negative", "use -1 for no limit") }
     if shmBytes < 0 || logMaxBytes != 0 && logMaxBytes < 1024 || !(0...1000).contains(logMaxFiles) {
-      throw .invalid("a size is not valid", "it is out of range", "use 1KiB or more for a log, and at most 1000 log files")
+      throw .outOfRange("a size", use: "1KiB or more for a log, and at most 1000 log files")
     }
   }
 }

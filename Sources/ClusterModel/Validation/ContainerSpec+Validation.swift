@@ -59,7 +59,7 @@ extension ContainerSpec {
         if part.allSatisfy(\.isNumber), UInt32(part).map({ $0 < UInt32.max }) != true {
           throw .invalid(what, "\(part) is no user or group id", remedy)
         }
-        if part.utf8.count > 255 || !part.unicodeScalars.allSatisfy({ $0.isASCIIAlphanumeric || "._-$@".unicodeScalars.contains($0) }) {
+        if part.utf8.count > 255 || String(part).firstForbidden(allowing: "._-$@") != nil {
           throw .invalid(what, "\(String(part).quoted) is neither a name nor a number", remedy)
         }
       }
@@ -97,7 +97,7 @@ extension ContainerSpec {
 
   private func validateStop() throws(WarrenError) {
     if stopGrace < .zero || stopGrace > Self.longestStopGrace {
-      throw .invalid("stop timeout \(stopGrace) is not valid", "it is out of range", "use 0s to 1h")
+      throw .outOfRange("stop timeout \(stopGrace)", use: "0s to 1h")
     }
     if !stopSignal.isEmpty, !LinuxNames.isSignal(stopSignal) {
       throw .invalid(
@@ -108,7 +108,7 @@ extension ContainerSpec {
 
 extension Mount {
   static func validate(_ mounts: [Mount]) throws(WarrenError) {
-    if mounts.count > 256 { throw .invalid("\(mounts.count) mounts are too many", "at most 256 are allowed", "use fewer") }
+    try mounts.validateCount(atMost: 256, of: "mounts")
     var targets: Set<String> = []
     for mount in mounts {
       let what = "mount at \(mount.target.quoted) is not valid"

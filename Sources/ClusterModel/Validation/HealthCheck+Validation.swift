@@ -10,9 +10,9 @@ extension HealthCheck {
     for (what, time, shortest) in [
       ("interval", interval, least), ("timeout", timeout, least), ("start interval", startInterval, least), ("start period", startPeriod, .zero),
     ] where time < shortest || time > Self.longestTime {
-      throw .invalid("\(role) \(what) \(time) is not valid", "it is out of range", "use \(shortest == .zero ? "0s" : "10ms") to 24h")
+      throw .outOfRange("\(role) \(what) \(time)", use: "\(shortest == .zero ? "0s" : "10ms") to 24h")
     }
-    if !(1...1000).contains(retries) { throw .invalid("\(role) retries \(retries) is not valid", "it is out of range", "use 1 to 1000") }
+    if !(1...1000).contains(retries) { throw .outOfRange("\(role) retries \(retries)", use: "1 to 1000") }
   }
 
   private func validateProbe(_ role: String) throws(WarrenError) {

@@ -16,10 +16,7 @@ package enum IPAddressText {
     return "\(groups.prefix(4).joined(separator: ":"))::/64"
   }
 
-  private static func isIPv4(_ text: String) -> Bool {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    return parts.count == 4 && parts.allSatisfy { $0.utf8.allSatisfy { (48...57).contains($0) } && UInt8($0) != nil && String(UInt8($0) ?? 0) == $0 }
-  }
+  private static func isIPv4(_ text: String) -> Bool { IPv4Address(text)?.description == text }
 
   /// RFC 4291 section 2.2: eight groups, one run of zero groups as `::`, the last 32 bits optionally as IPv4. No zone.
   private static func isIPv6(_ text: String) -> Bool {

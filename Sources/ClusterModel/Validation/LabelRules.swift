@@ -21,8 +21,8 @@ package enum LabelRules {
       let remedy = "use 1 to \(longestKey) letters, digits, dots, hyphens, underscores and slashes, beginning and ending with a letter or digit"
       if key.isEmpty { throw .invalid(what, "its key is empty", remedy) }
       if key.utf8.count > longestKey { throw .invalid(what, "its key has \(key.utf8.count) characters", remedy) }
-      if let bad = key.unicodeScalars.first(where: { !($0.isASCIIAlphanumeric || "._-/".unicodeScalars.contains($0)) }) {
-        throw .invalid(what, "its key contains \(String(bad).quoted)", remedy)
+      if let bad = key.firstForbidden(allowing: "._-/") {
+        throw .invalid(what, "its key contains \(bad.quoted)", remedy)
       }
       if !(key.unicodeScalars.first?.isASCIIAlphanumeric ?? false) || !(key.unicodeScalars.last?.isASCIIAlphanumeric ?? false) {
         throw .invalid(what, "its key does not begin and end with a letter or digit", remedy)

@@ -8,8 +8,7 @@ extension ClusterNetwork {
   package static func validate(name: String) throws(WarrenError) {
     let what = "network name \(name.quoted) is not valid"
     if ["bridge", "host", "none"].contains(name.lowercased()) { throw .invalid(what, "it is a network mode", "choose another") }
-    let isAllowed = name.unicodeScalars.allSatisfy { $0.isASCIIAlphanumeric || "._-".unicodeScalars.contains($0) }
-    guard isAllowed, name.utf8.count <= 128, name.unicodeScalars.first?.isASCIIAlphanumeric == true else {
+    guard name.isName(upTo: 128) else {
       throw .invalid(
         what, "it is empty, too long, or has other characters than allowed",
         "use 1 to 128 letters, digits, dots, hyphens and underscores, beginning with a letter or digit")
@@ -58,7 +57,7 @@ extension TaskSpec {
 
   package static func validate(alias: String) throws(WarrenError) {
     let isValid = alias.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
-      (1...63).contains(label.utf8.count) && label.unicodeScalars.allSatisfy { $0.isASCIIAlphanumeric || $0 == "-" || $0 == "_" }
+      (1...63).contains(label.utf8.count) && String(label).firstForbidden(allowing: "-_") == nil
     }
     guard isValid, alias.utf8.count <= 253 else {
       throw .invalid(

@@ -3,11 +3,7 @@ extension ClusterSecret.Kind {
 
   /// For secrets and configs, whose names are also file names.
   package func validate(name: String) throws(WarrenError) {
-    let scalars = name.unicodeScalars
-    let isValid =
-      scalars.first?.isASCIIAlphanumeric == true && scalars.count <= Self.longestName
-      && scalars.allSatisfy { $0.isASCIIAlphanumeric || "._-".unicodeScalars.contains($0) }
-    if isValid { return }
+    if name.isName(upTo: Self.longestName) { return }
     throw WarrenError(
       .invalidArgument,
       "\(noun) name \(name.quoted) is not valid; use 1 to \(Self.longestName) letters, digits, dots, hyphens and "
@@ -26,10 +22,7 @@ extension ContainerSpec {
 
   func validateSecretReferences() throws(WarrenError) {
     let references = secretReferences
-    if references.count > Self.mostSecretReferences {
-      throw .invalid(
-        "\(references.count) secrets and configs are too many", "at most \(Self.mostSecretReferences) are allowed", "use fewer")
-    }
+    try references.validateCount(atMost: Self.mostSecretReferences, of: "secrets and configs")
     var paths = Set(mounts.map(\.target.normalisedPath))
     var variables: Set<String> = []
     for (use, reference) in references {

@@ -15,6 +15,17 @@ extension String {
 
   var hasNUL: Bool { utf8.contains(0) }
 
+  /// The first character that is neither an ASCII letter or digit nor one of `punctuation`.
+  func firstForbidden(allowing punctuation: String) -> String? {
+    unicodeScalars.first { !$0.isASCIIAlphanumeric && !punctuation.unicodeScalars.contains($0) }.map(String.init)
+  }
+
+  /// Whether it has only letters, digits and `punctuation`, and begins with a letter or digit.
+  package func isName(upTo length: Int, allowing punctuation: String = "._-") -> Bool {
+    utf8.count <= length && unicodeScalars.first?.isASCIIAlphanumeric == true
+      && firstForbidden(allowing: punctuation) == nil
+  }
+
   /// Whether this is an absolute path without `..` or NUL.
   package var isCleanAbsolutePath: Bool {
     hasPrefix("/") && !hasNUL && !split(separator: "/").contains("..")
@@ -26,8 +37,8 @@ extension String {
   /// Why this is no name of a service or a container's host; nil when it is one. Compose allows dots and underscores.
   package var whyNotServiceName: String? {
     if isEmpty { return "it is empty" }
-    if let bad = unicodeScalars.first(where: { !($0.isASCIIAlphanumeric || "._-".unicodeScalars.contains($0)) }) {
-      return "it contains \(String(bad).quoted)"
+    if let bad = firstForbidden(allowing: "._-") {
+      return "it contains \(bad.quoted)"
     }
     if utf8.count > 128 { return "it has \(utf8.count) characters" }
     if hasPrefix("-") { return "it starts with a hyphen" }
@@ -38,7 +49,7 @@ extension String {
   /// Why this is no DNS label (RFC 1123: 1 to 63 letters, digits and hyphens, none at an end); nil when it is one.
   package var whyNotDNSLabel: String? {
     if isEmpty { return "it is empty" }
-    if let bad = unicodeScalars.first(where: { !($0.isASCIIAlphanumeric || $0 == "-") }) { return "it contains \(String(bad).quoted)" }
+    if let bad = firstForbidden(allowing: "-") { return "it contains \(bad.quoted)" }
     if utf8.count > 63 { return "it has \(utf8.count) characters" }
     if hasPrefix("-") { return "it starts with a hyphen" }
     if hasSuffix("-") { return "it ends with a hyphen" }
@@ -56,5 +67,15 @@ extension WarrenError {
   /// `what; why; what to do`, the shape of every message about bad input.
   package static func invalid(_ what: String, _ why: String, _ remedy: String) -> WarrenError {
     WarrenError(.invalidArgument, "\(what); \(why); \(remedy)")
+  }
+
+  static func outOfRange(_ subject: String, use range: String) -> WarrenError {
+    .invalid("\(subject) is not valid", "it is out of range", "use \(range)")
+  }
+}
+
+extension Collection {
+  func validateCount(atMost limit: Int, of plural: String, remedy: String = "use fewer") throws(WarrenError) {
+    if count > limit { throw .invalid("\(count) \(plural) are too many", "at most \(limit) are allowed", remedy) }
   }
 }

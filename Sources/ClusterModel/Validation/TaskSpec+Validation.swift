@@ -20,7 +20,7 @@ extension TaskSpec {
     try readiness?.validate("readiness")
     try liveness?.validate("liveness")
     if !(0...Self.mostPids).contains(pidsLimit) {
-      throw .invalid("pids limit \(pidsLimit) is not valid", "it is out of range", "use 1 to \(Self.mostPids), or 0 for the default of 4096")
+      throw .outOfRange("pids limit \(pidsLimit)", use: "1 to \(Self.mostPids), or 0 for the default of 4096")
     }
   }
 
@@ -59,11 +59,8 @@ extension TaskSpec {
   }
 
   private func validatePorts() throws(WarrenError) {
-    if ports.count > Self.mostPorts {
-      throw .invalid(
-        "\(ports.count) published ports are too many", "at most \(Self.mostPorts) are allowed",
-        "publish fewer, or use the host's network")
-    }
+    try ports.validateCount(
+      atMost: Self.mostPorts, of: "published ports", remedy: "publish fewer, or use the host's network")
     var earlier = PortIndex()
     for port in ports {
       var text: String { "\(port.displayText.dropLast(4)):\(port.containerPort)/\(port.transport)" }
@@ -96,12 +93,12 @@ extension RestartPolicy {
   package static let longestWindow: Duration = .seconds(30 * 24 * 3600)
 
   package func validate() throws(WarrenError) {
-    if delay < .zero || delay > Self.longestDelay { throw .invalid("restart delay \(delay) is not valid", "it is out of range", "use 0s to 1h") }
+    if delay < .zero || delay > Self.longestDelay { throw .outOfRange("restart delay \(delay)", use: "0s to 1h") }
     if window < .zero || window > Self.longestWindow {
-      throw .invalid("restart window \(window) is not valid", "it is out of range", "use 0s to 720h")
+      throw .outOfRange("restart window \(window)", use: "0s to 720h")
     }
     if !(0...1_000_000).contains(maxAttempts) {
-      throw .invalid("restart maximum \(maxAttempts) is not valid", "it is out of range", "use 1 to 1000000, or 0 for no limit")
+      throw .outOfRange("restart maximum \(maxAttempts)", use: "1 to 1000000, or 0 for no limit")
     }
   }
 }
@@ -112,7 +109,7 @@ extension Placement {
     if spread.count > 4 || spread.contains(where: { !$0.hasPrefix("node.labels.") }) {
       throw .invalid("a placement preference is not valid", "it names no node label, or there are more than 4", "use spread=node.labels.NAME")
     }
-    if constraints.count > 64 { throw .invalid("\(constraints.count) constraints are too many", "at most 64 are allowed", "use fewer") }
+    try constraints.validateCount(atMost: 64, of: "constraints")
     for constraint in constraints { _ = try Constraint(parsing: constraint) }
   }
 }

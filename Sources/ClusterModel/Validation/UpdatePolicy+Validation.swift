@@ -7,16 +7,16 @@ extension UpdatePolicy {
   package func validate(of name: String) throws(WarrenError) {
     switch parallelism {
     case .slots(let count) where !(0...ServiceSpec.mostReplicas).contains(count):
-      throw .invalid("\(name) parallelism \(count) is not valid", "it is out of range", "use 1 to \(ServiceSpec.mostReplicas), or 0 for all at once")
+      throw .outOfRange("\(name) parallelism \(count)", use: "1 to \(ServiceSpec.mostReplicas), or 0 for all at once")
     case .percent(let percent) where !(1...100).contains(percent):
-      throw .invalid("\(name) parallelism \(percent)% is not valid", "it is out of range", "use 1% to 100%")
+      throw .outOfRange("\(name) parallelism \(percent)%", use: "1% to 100%")
     default: break
     }
     for (what, value) in [("delay", delay), ("monitor", monitor)] where value < .zero || value > Self.longest {
-      throw .invalid("\(name) \(what) \(value) is not valid", "it is out of range", "use 0s to 24h")
+      throw .outOfRange("\(name) \(what) \(value)", use: "0s to 24h")
     }
     if !(0...1).contains(maxFailureRatio) {
-      throw .invalid("\(name) failure ratio \(maxFailureRatio) is not valid", "it is out of range", "use 0 to 1")
+      throw .outOfRange("\(name) failure ratio \(maxFailureRatio)", use: "0 to 1")
     }
     if name == "rollback", strategy != .rolling {
       throw .invalid("the rollback strategy is not valid", "a rollback is always rolling", "leave it out")
@@ -24,7 +24,7 @@ extension UpdatePolicy {
     switch strategy {
     case .rolling: break
     case .blueGreen(let keep) where keep < .zero || keep > Self.longest:
-      throw .invalid("\(name) keep \(keep) is not valid", "it is out of range", "use 0s to 24h")
+      throw .outOfRange("\(name) keep \(keep)", use: "0s to 24h")
     case .canary(let weights) where weights.isEmpty || weights.count > Self.mostWeights || weights.contains { !(1...99).contains($0) }:
       throw .invalid(
         "canary weights \(weights) are not valid", "each is a share in percent", "use 1 to \(Self.mostWeights) of 1 to 99, for example 10,50")

@@ -1,11 +1,6 @@
 extension ClusterVolume {
   package static func validate(name: String) throws(WarrenError) {
-    let scalars = name.unicodeScalars
-    if name.utf8.count <= 200, scalars.first?.isASCIIAlphanumeric == true,
-      scalars.allSatisfy({ $0.isASCIIAlphanumeric || "._-@".unicodeScalars.contains($0) })
-    {
-      return
-    }
+    if name.isName(upTo: 200, allowing: "._-@") { return }
     throw .invalid(
       "volume name \(name.quoted) is not valid", "it has other characters than are allowed, or too many",
       "use up to 200 letters, digits, dots, hyphens and underscores, beginning with a letter or digit")
