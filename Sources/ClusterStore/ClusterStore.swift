@@ -135,10 +135,7 @@ package final class ClusterStore: Sendable {
 
   /// Ends every watch; for shutdown.
   package func finishWatches() {
-    let watches = state.withLockedValue { state in
-      defer { state.watches = [] }
-      return state.watches
-    }
+    let watches = state.withLockedValue { exchange(&$0.watches, with: []) }
     for watch in watches { watch.watch?.finish() }
   }
 }

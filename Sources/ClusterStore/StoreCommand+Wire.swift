@@ -58,9 +58,15 @@ extension StoreCommand {
   }
 
   static func tooNew(_ index: LogIndex, _ what: String) -> WarrenError {
+    .writtenByNewerVersion("Entry \(index) of the cluster's log \(what)")
+  }
+}
+
+extension WarrenError {
+  static func writtenByNewerVersion(_ finding: String) -> WarrenError {
     WarrenError(
       .dataLoss,
-      "Entry \(index) of the cluster's log \(what): it was written by a newer version of warren. Nothing was changed. "
+      "\(finding): it was written by a newer version of warren. Nothing was changed. "
         + "Install that version (or a newer one) on this machine and start it again.")
   }
 }

@@ -1,6 +1,6 @@
 package import ClusterModel
 import WarrenAPI
-package import WarrenProto
+import WarrenProto
 
 /// What the store keeps: one table per kind. The raw values are those of `warren.v1.ObjectKind`.
 package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
@@ -38,14 +38,17 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   }
 }
 
+/// The cases that stand for one type of object: among the kinds, in a watch's events, and in the log.
+package struct StoreCases<Object>: Sendable {
+  let kind: StoreObjectKind
+  let change: @Sendable (_ old: Object?, _ new: Object?) -> StoreChange
+  let wire: @Sendable (Object) -> Warren_V1_StoreChange.OneOf_Change
+}
+
 /// An object that has a table in the store.
 package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Identifier<Self> {
-  static var objectKind: StoreObjectKind { get }
+  static var storeCases: StoreCases<Self> { get }
   static var table: WritableKeyPath<StoreView, StoreTable<Self>> { get }
-
-  static func change(old: Self?, new: Self?) -> StoreChange
-
-  static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change
 
   var meta: Meta { get set }
   /// No two objects of the kind may have one of these in common. The first is its name, if the kind has names.
@@ -70,6 +73,7 @@ package protocol StoreObject: Hashable, Sendable, Identifiable where ID == Ident
 }
 
 extension StoreObject {
+  package static var objectKind: StoreObjectKind { storeCases.kind }
   package var uniqueKeys: [String] { [] }
   package var requiredFeatureLevel: FeatureLevel { .base }
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {}
@@ -90,26 +94,20 @@ package struct StoreObjectKey: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Cluster: StoreObject {
-  package static let objectKind = StoreObjectKind.cluster
+  package static let storeCases = StoreCases(kind: .cluster, change: StoreChange.cluster) { .cluster($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.clusterTable }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .cluster(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .cluster(object.wire) }
   /// A store has one cluster object: all compete for this name.
   package var uniqueKeys: [String] { ["cluster"] }
 }
 
 extension ClusterNode: StoreObject {
-  package static let objectKind = StoreObjectKind.node
+  package static let storeCases = StoreCases(kind: .node, change: StoreChange.node) { .node($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.nodes }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .node(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .node(object.wire) }
 }
 
 extension ClusterService: StoreObject {
-  package static let objectKind = StoreObjectKind.service
+  package static let storeCases = StoreCases(kind: .service, change: StoreChange.service) { .service($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.services }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .service(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .service(object.wire) }
   package var uniqueKeys: [String] {
     [spec.name.lowercased()] + (virtualIP.map { [Self.key(of: $0)] } ?? []) + spec.task.ports.filter(\.isMesh).map(Self.key)
   }
@@ -123,10 +121,8 @@ extension ClusterService: StoreObject {
 }
 
 extension ClusterTask: StoreObject {
-  package static let objectKind = StoreObjectKind.task
+  package static let storeCases = StoreCases(kind: .task, change: StoreChange.task) { .task($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.tasks }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .task(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .task(object.wire) }
 
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
     view.tasksByService.move(old?.id, from: old?.serviceID, to: new?.serviceID, as: new?.id)
@@ -135,42 +131,36 @@ extension ClusterTask: StoreObject {
 }
 
 extension JoinToken: StoreObject {
-  package static let objectKind = StoreObjectKind.token
+  package static let storeCases = StoreCases(kind: .token, change: StoreChange.token) { .token($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.tokens }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .token(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .token(object.wire) }
 }
 
 extension ClusterSecret: StoreObject {
-  package static let objectKind = StoreObjectKind.secret
+  package static let storeCases = StoreCases(kind: .secret, change: StoreChange.secret) { .secret($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secrets }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .secret(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .secret(object.wire) }
   package var uniqueKeys: [String] { ["\(kind)/\(name.lowercased())"] }
   package var requiredFeatureLevel: FeatureLevel { .secrets }
 }
 
 extension SecretValue: StoreObject {
-  package static let objectKind = StoreObjectKind.secretValue
+  package static let storeCases = StoreCases(kind: .secretValue, change: StoreChange.secretValue) {
+    .secretValue($0.wire)
+  }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.secretValues }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .secretValue(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .secretValue(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .secrets }
 }
 
 extension StandbyGroup: StoreObject {
-  package static let objectKind = StoreObjectKind.standbyGroup
+  package static let storeCases = StoreCases(kind: .standbyGroup, change: StoreChange.standbyGroup) {
+    .standbyGroup($0.wire)
+  }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.standbyGroups }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .standbyGroup(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .standbyGroup(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension ClusterVolume: StoreObject {
-  package static let objectKind = StoreObjectKind.volume
+  package static let storeCases = StoreCases(kind: .volume, change: StoreChange.volume) { .volume($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumes }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .volume(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .volume(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
     if standby != nil || declaredStandby != nil || superseded != nil { return .availability }
     if backup != nil || inheritedBackup != nil { return .safeguards }
@@ -180,90 +170,76 @@ extension ClusterVolume: StoreObject {
 }
 
 extension BackupRecord: StoreObject {
-  package static let objectKind = StoreObjectKind.backupRecord
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupRecords }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .backupRecord(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change {
-    .backupRecord(object.wire)
+  package static let storeCases = StoreCases(kind: .backupRecord, change: StoreChange.backupRecord) {
+    .backupRecord($0.wire)
   }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupRecords }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension BackupDestination: StoreObject {
-  package static let objectKind = StoreObjectKind.backupDestination
-  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .backupDestination(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change {
-    .backupDestination(object.wire)
+  package static let storeCases = StoreCases(kind: .backupDestination, change: StoreChange.backupDestination) {
+    .backupDestination($0.wire)
   }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
   package var uniqueKeys: [String] { [name.lowercased(), "repository/\(repository)"] }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension ClusterNetwork: StoreObject {
-  package static let objectKind = StoreObjectKind.network
+  package static let storeCases = StoreCases(kind: .network, change: StoreChange.network) { .network($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.networks }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .network(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .network(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .networks }
 }
 
 extension ImageRecord: StoreObject {
-  package static let objectKind = StoreObjectKind.image
+  package static let storeCases = StoreCases(kind: .image, change: StoreChange.image) { .image($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.images }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .image(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .image(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension AlertReceiver: StoreObject {
-  package static let objectKind = StoreObjectKind.alert
+  package static let storeCases = StoreCases(kind: .alert, change: StoreChange.alert) { .alertReceiver($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertReceivers }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .alert(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .alertReceiver(object.wire) }
   package var uniqueKeys: [String] { [name.lowercased()] }
   package var requiredFeatureLevel: FeatureLevel { .safeguards }
 }
 
 extension ACMEAccount: StoreObject {
-  package static let objectKind = StoreObjectKind.acmeAccount
+  package static let storeCases = StoreCases(kind: .acmeAccount, change: StoreChange.acmeAccount) {
+    .acmeAccount($0.wire)
+  }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.acmeAccounts }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .acmeAccount(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .acmeAccount(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension IngressCertificate: StoreObject {
-  package static let objectKind = StoreObjectKind.certificate
+  package static let storeCases = StoreCases(kind: .certificate, change: StoreChange.certificate) {
+    .certificate($0.wire)
+  }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.certificates }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .certificate(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .certificate(object.wire) }
   package var uniqueKeys: [String] { [name] }
   package var requiredFeatureLevel: FeatureLevel { .availability }
 }
 
 extension ClusterStack: StoreObject {
-  package static let objectKind = StoreObjectKind.stack
+  package static let storeCases = StoreCases(kind: .stack, change: StoreChange.stack) { .stack($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stacks }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .stack(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stack(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .operations }
 }
 
 extension StackDeploy: StoreObject {
-  package static let objectKind = StoreObjectKind.stackDeploy
+  package static let storeCases = StoreCases(kind: .stackDeploy, change: StoreChange.stackDeploy) {
+    .stackDeploy($0.wire)
+  }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.stackDeploys }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .stackDeploy(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .stackDeploy(object.wire) }
   package var requiredFeatureLevel: FeatureLevel { .operations }
 }
 
 extension ClusterOperation: StoreObject {
-  package static let objectKind = StoreObjectKind.operation
+  package static let storeCases = StoreCases(kind: .operation, change: StoreChange.operation) { .operation($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operations }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .operation(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .operation(object.wire) }
   package var requiredFeatureLevel: FeatureLevel {
     switch kind {
     case .importVolume, .deleteVolume, .undeleteVolume: .verification
@@ -284,10 +260,8 @@ extension ClusterOperation: StoreObject {
 }
 
 extension RequestRecord: StoreObject {
-  package static let objectKind = StoreObjectKind.request
+  package static let storeCases = StoreCases(kind: .request, change: StoreChange.request) { .request($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.requestTable }
-  package static func change(old: Self?, new: Self?) -> StoreChange { .request(old: old, new: new) }
-  package static func wireChange(_ object: Self) -> Warren_V1_StoreChange.OneOf_Change { .request(object.wire) }
 
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
     view.requestAges.move(old?.id, to: new?.id)

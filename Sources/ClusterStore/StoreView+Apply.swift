@@ -79,7 +79,7 @@ extension StoreObject {
   package static func drop(_ id: String, from view: inout StoreView) -> StoreChange? {
     guard let old = view[keyPath: table][ID(id)] else { return nil }
     view.remove(old)
-    return change(old: old, new: nil)
+    return storeCases.change(old, nil)
   }
 
   package func store(in view: inout StoreView, at now: Timestamp) -> StoreChange {
@@ -87,6 +87,6 @@ extension StoreObject {
     var new = self
     new.meta = Meta(version: view.index, createdAt: old?.meta.createdAt ?? now, updatedAt: now)
     view.set(new)
-    return Self.change(old: old, new: new)
+    return Self.storeCases.change(old, new)
   }
 }

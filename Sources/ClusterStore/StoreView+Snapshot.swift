@@ -80,9 +80,6 @@ extension StoreView {
   }
 
   private static func tooNew(_ index: LogIndex, _ what: String) -> WarrenError {
-    WarrenError(
-      .dataLoss,
-      "The snapshot at entry \(index) \(what): it was written by a newer version of warren. Nothing was changed. "
-        + "Install that version (or a newer one) on this machine and start it again.")
+    .writtenByNewerVersion("The snapshot at entry \(index) \(what)")
   }
 }

@@ -64,8 +64,6 @@ extension StoreView {
   /// Every task placed on the node, whatever its state.
   package func tasks(onNode id: NodeID) -> [ClusterTask] { tasksByNode[id].compactMap { tasks[$0] } }
 
-  package func token(_ id: Identifier<JoinToken>) -> JoinToken? { tokens[id] }
-
   package func secret(_ id: Identifier<ClusterSecret>) -> ClusterSecret? { secrets[id] }
   package func secret(_ kind: ClusterSecret.Kind, named name: String) -> ClusterSecret? {
     secrets.named("\(kind)/\(name)")
