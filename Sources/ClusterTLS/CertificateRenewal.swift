@@ -116,11 +116,7 @@ package struct CertificateRenewal: Service {
   /// Asks for the next certificate, whatever the age of this one.
   /// - Returns: false when somebody else is about to.
   @discardableResult package func renewNow() async throws -> Bool {
-    let isMine = isUnderWay.withLockedValue { isUnderWay in
-      defer { isUnderWay = true }
-      return !isUnderWay
-    }
-    guard isMine else { return false }
+    if isUnderWay.withLockedValue({ exchange(&$0, with: true) }) { return false }
     defer { isUnderWay.withLockedValue { $0 = false } }
     guard let own = credentials.value else { return false }
     try await renew(own)

@@ -11,7 +11,7 @@ enum DialFailure {
     switch error {
     case let error as WarrenError: error
     case let error as IOError: WarrenError(.unavailable, reason(error.errnoCode))
-    case ChannelError.connectTimeout: WarrenError(.unavailable, "no answer in time; the machine is off, or a firewall drops what is sent there")
+    case ChannelError.connectTimeout: WarrenError(.unavailable, reason(ETIMEDOUT))
     case is NIOSSLError, is BoringSSLError: notWarren
     default: WarrenError(.unavailable, "the connection cannot be made", cause: error)
     }

@@ -65,8 +65,5 @@ final class DialWatch: ChannelDuplexHandler {
 
 extension SocketAddress {
   /// `10.0.0.1:8080`, `[fd00::1]:8080`.
-  package var dialText: String {
-    let ip = ipAddress ?? "?"
-    return "\(ip.contains(":") ? "[\(ip)]" : ip):\(port ?? 0)"
-  }
+  package var dialText: String { HostPort(host: ipAddress ?? "?", port: port ?? 0).description }
 }

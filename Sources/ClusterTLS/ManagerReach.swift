@@ -22,9 +22,7 @@ package final class ManagerReach: Sendable {
   /// - Throws: `invalidArgument` when one of them is not `HOST:PORT`, or there is none.
   package init(_ addresses: [String], defaultPorts: OwnPort = .api) throws(WarrenError) {
     if addresses.isEmpty { throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one") }
-    var parsed: [HostPort] = []
-    for address in addresses { parsed.append(try HostPort(manager: address)) }
-    self.addresses = parsed
+    self.addresses = try addresses.map(HostPort.init(manager:))
     fallback = PortFallback(defaultPorts)
   }
 

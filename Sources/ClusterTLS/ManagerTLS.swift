@@ -72,14 +72,11 @@ package struct ManagerTLS: Sendable {
       believed()
     case .cluster(let credentials):
       guard let own = credentials.value else { throw CertificateRefusal.missing.error }
-      do {
-        let verifier = CertificateVerifier(cluster: own.identity.cluster, roots: own.trust.roots)
-        let peer = try await verifier.verify(presented, as: .server, now: now())
-        if peer.identity.role == .manager { return }
-        throw WarrenError(.unauthenticated, "\(peer.identity) answered where a manager was looked for; check the address")
-      } catch let refusal as CertificateRefusal { throw refusal.error } catch let error as WarrenError { throw error } catch {
-        throw WarrenError(.unauthenticated, "the other side cannot be verified", cause: error)
-      }
+      let verifier = CertificateVerifier(cluster: own.identity.cluster, roots: own.trust.roots)
+      let peer: VerifiedCertificate
+      do { peer = try await verifier.verify(presented, as: .server, now: now()) } catch { throw error.error }
+      if peer.identity.role == .manager { return }
+      throw WarrenError(.unauthenticated, "\(peer.identity) answered where a manager was looked for; check the address")
     }
   }
 }

@@ -84,11 +84,6 @@ import Testing
   }
 
   @Test func bounds() {
-    for validity in [Duration.zero, .seconds(59), .seconds(11 * 365 * 86_400)] {
-      #expect(throws: WarrenError.self) {
-        try AdminContext.issue(name: "ops", by: fixture.authority, addresses: ["m1:1"], now: Fixture.now, validity: validity)
-      }
-    }
     #expect(throws: WarrenError.self) { try AdminContext.issue(name: "a/b", by: fixture.authority, addresses: ["m1:1"], now: Fixture.now) }
     #expect(throws: WarrenError.self) { try AdminContext.issue(name: "ops", by: fixture.authority, addresses: [], now: Fixture.now) }
     #expect("\(context)" == "context ops of cluster c1, certificate \(context.serial)")

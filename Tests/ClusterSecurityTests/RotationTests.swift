@@ -41,7 +41,7 @@ import X509
 
   @Test func afterwardsTheOldRootCountsNoMore() async throws {
     var finished = new
-    finished.authority = new.authority.finishedRotation()
+    finished.authority = try new.authority.finishedRotation()
     #expect(finished.authority.trust.pins == [new.authority.pin])
     #expect(try await finished.verifier.verify(new.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)
     #expect(try await finished.verifier.verify(finished.issue(.worker), as: .client, now: Fixture.now).identity.role == .worker)

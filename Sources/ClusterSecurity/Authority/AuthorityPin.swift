@@ -1,4 +1,3 @@
-import Crypto
 package import X509
 
 /// Names an authority by its key: the first 128 bits of SHA-256 over its public key (SubjectPublicKeyInfo, DER), as 32 lower-case
@@ -8,9 +7,7 @@ package struct AuthorityPin: Hashable, Sendable, CustomStringConvertible {
 
   package let text: String
 
-  package init(_ authority: Certificate) {
-    text = Hexadecimal.text(SHA256.hash(data: Array(authority.publicKey.subjectPublicKeyInfoBytes)).prefix(Self.characters / 2))
-  }
+  package init(_ authority: Certificate) { text = String(authority.keyFingerprint.prefix(Self.characters)) }
 
   /// Nil when the text is not one.
   init?(_ text: some StringProtocol) {

@@ -30,3 +30,9 @@ extension Certificate {
 
   package var isSelfSigned: Bool { issuer == subject && publicKey.isValidSignature(signature, for: self) }
 }
+
+extension [Certificate] {
+  init(pem: [String]) throws { self = try pem.map { try Certificate(pemEncoded: $0) } }
+
+  func pem() throws -> [String] { try map { try $0.serializeAsPEM().pemString } }
+}

@@ -12,7 +12,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
   package static let clockTolerance = Duration.seconds(600)
 
   package let cluster: ClusterID
-  package internal(set) var trust: TrustBundle
+  package let trust: TrustBundle
   let key: P256.Signing.PrivateKey
   /// The first of the trusted ones.
   let root: Certificate

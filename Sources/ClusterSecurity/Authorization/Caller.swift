@@ -51,14 +51,7 @@ package enum Caller: Sendable, Equatable {
   }
 
   /// Nil for a stranger.
-  package var role: NodeIdentity.Role? {
-    switch self {
-    case .stranger: nil
-    case .local: .admin
-    case .peer(let peer): peer.identity.role
-    case .forwarded(let identity, _): identity.role
-    }
-  }
+  package var role: NodeIdentity.Role? { self == .local ? .admin : identity?.role }
 
   /// Nil for strangers and root, who have no certificate.
   package var identity: NodeIdentity? {

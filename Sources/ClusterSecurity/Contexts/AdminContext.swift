@@ -19,26 +19,12 @@ package struct AdminContext: Sendable, CustomStringConvertible {
   /// The name it was exported under; in the certificate, so that managers' logs say who it was.
   package var name: String { credentials.identity.node.rawValue }
   package var serial: String { credentials.certificate.serialText }
-  package var expiresAt: Timestamp { Timestamp(credentials.certificate.notValidAfter) }
+  package var expiresAt: Timestamp { credentials.certificate.expiresAt }
 
   /// What makes it count no more: to be put into the cluster (`Cluster.revoking`).
   package var revocation: RevokedCertificate { RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt) }
 
   package var description: String { "context \(name) of cluster \(cluster), certificate \(serial)" }
-
-  /// With a new key and certificate.
-  /// - Throws: `invalidArgument` for a name that cannot be, no addresses, or a validity that is not from a minute to ten years.
-  package static func issue(
-    name: String, by authority: CertificateAuthority, addresses: [String], now: Timestamp, validity: Duration = defaultValidity
-  ) throws -> AdminContext {
-    guard validity >= .seconds(60), validity <= longestValidity else {
-      throw WarrenError(.invalidArgument, "a context cannot be valid so long or so short; it is from a minute to ten years; leave it out for 90 days")
-    }
-    let identity = try NodeIdentity(cluster: authority.cluster, node: NodeID(name), role: .admin)
-    let key = P256.Signing.PrivateKey()
-    let chain = try authority.issue(identity, for: key.publicKey, now: now, validity: validity)
-    return try AdminContext(addresses: addresses, credentials: NodeCredentials(chain: chain, key: key, trust: authority.trust))
-  }
 
   /// - Throws: `invalidArgument` when there are no addresses.
   package init(addresses: [String], credentials: NodeCredentials) throws(WarrenError) {
@@ -65,15 +51,15 @@ extension AdminContext {
 
   /// Holds the key in clear: for a file of mode 0600 (`PrivateFile`).
   package func file() throws -> [UInt8] {
-    func pem(_ certificates: [Certificate]) throws -> [String] { try certificates.map { try $0.serializeAsPEM().pemString } }
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-    let links = try pem(credentials.trust.links)
+    let links = try credentials.trust.links.pem()
     return Array(
       try encoder.encode(
         File(
-          warrenContext: 1, name: name, cluster: cluster.rawValue, addresses: addresses, roots: try pem(credentials.trust.roots),
-          links: links.isEmpty ? nil : links, certificate: try pem(credentials.chain), key: credentials.key.pemRepresentation)))
+          warrenContext: 1, name: name, cluster: cluster.rawValue, addresses: addresses,
+          roots: try credentials.trust.roots.pem(), links: links.isEmpty ? nil : links,
+          certificate: try credentials.chain.pem(), key: credentials.key.pemRepresentation)))
   }
 
   /// What was exported. Its certificate is verified against the roots beside it.
@@ -87,9 +73,9 @@ extension AdminContext {
         throw WarrenError(.invalidArgument, "the context has format \(file.warrenContext), this warren knows 1; install a newer warren here")
       }
       let trust = TrustBundle(
-        roots: try file.roots.map { try Certificate(pemEncoded: $0) }, links: try (file.links ?? []).map { try Certificate(pemEncoded: $0) })
+        roots: try Array(pem: file.roots), links: try Array(pem: file.links ?? []))
       let credentials = try NodeCredentials(
-        chain: try file.certificate.map { try Certificate(pemEncoded: $0) }, key: try P256.Signing.PrivateKey(pemRepresentation: file.key),
+        chain: try Array(pem: file.certificate), key: try P256.Signing.PrivateKey(pemRepresentation: file.key),
         trust: trust)
       guard file.cluster == credentials.identity.cluster.rawValue, file.name == credentials.identity.node.rawValue else {
         throw WarrenError(.invalidArgument, "the context's certificate is of another cluster or name than the file says; \(remedy)")

@@ -52,14 +52,14 @@ extension NodeCredentials {
   }
 
   package func file(sealedWith keys: SealingKeyring) throws -> [UInt8] {
-    func pem(_ certificates: [Certificate]) throws -> [String] { try certificates.map { try $0.serializeAsPEM().pemString } }
     let sealed = try keys.seal(Array(key.rawRepresentation), for: .nodeKey)
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     return Array(
       try encoder.encode(
         File(
-          format: 1, chain: try pem(chain), roots: try pem(trust.roots), links: try pem(trust.links), sealedKey: Data(sealed).base64EncodedString())))
+          format: 1, chain: try chain.pem(), roots: try trust.roots.pem(), links: try trust.links.pem(),
+          sealedKey: Data(sealed).base64EncodedString())))
   }
 
   package init(file bytes: [UInt8], sealedWith keys: SealingKeyring) throws(WarrenError) {
@@ -68,10 +68,7 @@ extension NodeCredentials {
     let sealed: Data
     do {
       file = try JSONDecoder().decode(File.self, from: Data(bytes))
-      certificates = (
-        try file.chain.map { try Certificate(pemEncoded: $0) }, try file.roots.map { try Certificate(pemEncoded: $0) },
-        try file.links.map { try Certificate(pemEncoded: $0) }
-      )
+      certificates = try (Array(pem: file.chain), Array(pem: file.roots), Array(pem: file.links))
       guard file.format == 1, !certificates.roots.isEmpty, let key = Data(base64Encoded: file.sealedKey) else {
         throw WarrenError(.dataLoss, "incomplete")
       }

@@ -21,8 +21,10 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   /// - Throws: `invalidArgument` for names that no certificate can carry.
   package init(cluster: ClusterID, node: NodeID, role: Role) throws(WarrenError) {
-    guard Self.isName(cluster.rawValue) else { throw WarrenError(.invalidArgument, "\(cluster.rawValue.quoted) is not a cluster's id") }
-    guard Self.isName(node.rawValue) else {
+    guard cluster.rawValue.isName(upTo: Self.longestName) else {
+      throw WarrenError(.invalidArgument, "\(cluster.rawValue.quoted) is not a cluster's id")
+    }
+    guard node.rawValue.isName(upTo: Self.longestName) else {
       throw WarrenError(
         .invalidArgument,
         "\(node.rawValue.quoted) cannot be a node's name; use 1 to \(Self.longestName) letters, digits, '-', '_' and '.', with a letter or digit first"
@@ -61,15 +63,4 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { "\(role.rawValue) \(node)" }
 
-  private static func isName(_ text: String) -> Bool {
-    guard let first = text.utf8.first, text.utf8.count <= longestName else { return false }
-    func isAlphanumeric(_ byte: UInt8) -> Bool {
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"): true
-      default: false
-      }
-    }
-    return isAlphanumeric(first)
-      && text.utf8.allSatisfy { isAlphanumeric($0) || [UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: ".")].contains($0) }
-  }
 }

@@ -24,7 +24,7 @@ package struct RenewalSchedule: Sendable, Equatable {
   /// - Parameter spread: 0 to 1, where in that tenth; chosen at random once for each certificate.
   package init(_ certificate: Certificate, trust: TrustBundle, spread: Double) {
     issuedAt = Timestamp(certificate.notValidBefore)
-    expiresAt = Timestamp(certificate.notValidAfter)
+    expiresAt = certificate.expiresAt
     let life = (expiresAt - issuedAt).nanoseconds
     // Whom a root signed that is on its way out needs the next now.
     dueAt = trust.hasSigned(certificate) ? issuedAt + .nanoseconds(life / 2 + Int64(Double(life / 20) * min(max(spread, 0), 1))) : issuedAt

@@ -1,7 +1,7 @@
 import Crypto
 
 /// A 256-bit key for AES-GCM.
-package struct SealingKey: Sendable, Hashable, CustomStringConvertible {
+package struct SealingKey: Sendable, Equatable, CustomStringConvertible {
   static let identifierLength = 8
 
   let key: SymmetricKey
@@ -26,6 +26,4 @@ package struct SealingKey: Sendable, Hashable, CustomStringConvertible {
   /// Its name, never the key.
   package var description: String { Hexadecimal.text(identifier) }
 
-  package static func == (left: Self, right: Self) -> Bool { left.key == right.key }
-  package func hash(into hasher: inout Hasher) { hasher.combine(identifier) }
 }

@@ -58,9 +58,6 @@ package struct SealingKeyring: Sendable, Equatable, CustomStringConvertible {
     return SealingKeyring(keys.filter { $0.identifier == identifier } + keys.filter { $0.identifier != identifier })
   }
 
-  /// Whether an older key sealed it.
-  package func isOutdated(_ box: [UInt8]) -> Bool { Array(box.dropFirst().prefix(SealingKey.identifierLength)) != keys[0].identifier }
-
   /// Of the keys; never the keys.
   package var description: String { "sealing keys \(names)" }
   private var names: String { keys.map(\.description).joined(separator: ", ") }

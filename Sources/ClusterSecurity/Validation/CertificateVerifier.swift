@@ -31,7 +31,7 @@ package struct CertificateVerifier: Sendable {
     let certificates = try Self.parse(presented)
     guard let leaf = certificates.first else { throw .missing }
     let claim = leaf.claimedIdentity
-    let (start, end) = (Timestamp(leaf.notValidBefore), Timestamp(leaf.notValidAfter))
+    let (start, end) = (Timestamp(leaf.notValidBefore), leaf.expiresAt)
     // Whose certificate it is comes before whether it is old: who showed it cannot be told apart otherwise.
     guard start <= end, let chain = await path(from: leaf, through: certificates.dropFirst(), at: min(max(now, start), end)) else {
       throw .untrusted(claims: claim, issuer: leaf.issuer.description)
@@ -42,7 +42,7 @@ package struct CertificateVerifier: Sendable {
     guard leaf.serves(purpose) else { throw .wrongPurpose(identity) }
     if now < start { throw .notYetValid(identity, from: start, now: now) }
     if end < now, end + grace < now { throw .expired(identity, at: end, now: now) }
-    return VerifiedCertificate(identity: identity, chain: chain, certificate: leaf, expiredAt: end < now ? end : nil)
+    return VerifiedCertificate(identity: identity, certificate: leaf, chain: chain, expiredAt: end < now ? end : nil)
   }
 
   static func parse(_ presented: [[UInt8]]) throws(CertificateRefusal) -> [Certificate] {

@@ -10,14 +10,7 @@ package struct VerifiedCertificate: Sendable, Hashable {
   /// Set when it has run out and was let through for its renewal; it is good for nothing else.
   package let expiredAt: Timestamp?
 
-  init(identity: NodeIdentity, chain: [Certificate], certificate: Certificate, expiredAt: Timestamp?) {
-    self.identity = identity
-    self.certificate = certificate
-    self.chain = chain
-    self.expiredAt = expiredAt
-  }
-
   package var serial: String { certificate.serialText }
   package var keyFingerprint: String { certificate.keyFingerprint }
-  package var expiresAt: Timestamp { Timestamp(certificate.notValidAfter) }
+  package var expiresAt: Timestamp { certificate.expiresAt }
 }

@@ -1,0 +1,26 @@
+import ClusterModel
+import Crypto
+
+@testable import ClusterSecurity
+
+extension AdminContext {
+  /// With a new key and certificate. In the product the client makes the key, and a manager signs it.
+  static func issue(
+    name: String, by authority: CertificateAuthority, addresses: [String], now: Timestamp
+  ) throws -> Self {
+    let identity = try NodeIdentity(cluster: authority.cluster, node: NodeID(name), role: .admin)
+    let key = P256.Signing.PrivateKey()
+    let chain = try authority.issue(identity, for: key.publicKey, now: now, validity: defaultValidity)
+    return try AdminContext(addresses: addresses, credentials: NodeCredentials(chain: chain, key: key, trust: authority.trust))
+  }
+}
+
+extension CertificateAuthority {
+  /// Without the old root: what only it has signed counts no more, and tokens from before the rotation neither.
+  func finishedRotation() throws -> Self { try Self(cluster: cluster, trust: TrustBundle(roots: [root]), key: key) }
+}
+
+extension SealingKeyring {
+  /// Whether an older key sealed it.
+  func isOutdated(_ box: [UInt8]) -> Bool { !box.dropFirst().starts(with: keys[0].identifier) }
+}
