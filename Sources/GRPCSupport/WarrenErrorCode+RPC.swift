@@ -3,23 +3,7 @@ package import GRPCCore
 
 extension WarrenError.Code {
   package init(_ code: RPCError.Code) {
-    self =
-      switch code {
-      case .invalidArgument, .outOfRange: .invalidArgument
-      case .notFound: .notFound
-      case .alreadyExists: .alreadyExists
-      case .aborted: .conflict
-      case .permissionDenied: .permissionDenied
-      case .unauthenticated: .unauthenticated
-      case .unavailable: .unavailable
-      case .deadlineExceeded: .deadlineExceeded
-      case .resourceExhausted: .resourceExhausted
-      case .failedPrecondition: .failedPrecondition
-      case .unimplemented: .unimplemented
-      case .cancelled: .cancelled
-      case .dataLoss: .dataLoss
-      default: .internalError
-      }
+    self = code == .outOfRange ? .invalidArgument : Self.allCases.first { RPCError.Code($0) == code } ?? .internalError
   }
 }
 

@@ -1,3 +1,4 @@
+import ClusterModel
 package import WarrenProto
 
 extension Warren_V1_Task {
@@ -37,28 +38,7 @@ extension Warren_V1_TaskStatus {
 }
 
 extension Warren_V1_TaskState {
-  package var word: String {
-    switch self {
-    case .pending: "pending"
-    case .assigned: "assigned"
-    case .waiting: "waiting"
-    case .preparing: "preparing"
-    case .starting: "starting"
-    case .running: "running"
-    case .stopping: "stopping"
-    case .complete: "complete"
-    case .failed: "failed"
-    case .rejected: "rejected"
-    case .shutdown: "shutdown"
-    case .orphaned: "orphaned"
-    case .unspecified, .UNRECOGNIZED: "unknown"
-    }
-  }
+  package var word: String { TaskState(rawValue: UInt8(clamping: rawValue)).map { "\($0)" } ?? "unknown" }
 
-  package var isTerminal: Bool {
-    switch self {
-    case .complete, .failed, .rejected, .shutdown, .orphaned: true
-    default: false
-    }
-  }
+  package var isTerminal: Bool { TaskState(rawValue: UInt8(clamping: rawValue))?.isTerminal ?? false }
 }

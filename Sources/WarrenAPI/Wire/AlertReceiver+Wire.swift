@@ -11,7 +11,7 @@ extension AlertReceiver {
     stack = wire.stack
     sealedURL = Array(wire.sealedURL)
     redactedURL = wire.redactedURL
-    for notice in wire.notices { notices.append(try AlertNotice(wire: notice)) }
+    notices = try wire.notices.map(AlertNotice.init(wire:))
     if wire.hasFailure { failure = DeliveryFailure(wire: wire.failure) }
     unknown = UnknownFields(of: wire)
   }

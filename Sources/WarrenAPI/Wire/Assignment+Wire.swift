@@ -17,59 +17,35 @@ extension Assignment {
       }
       bytes += size
     }
+    func append<Item: Message>(_ messages: [Item], to list: WritableKeyPath<Warren_V1_AssignmentPart, [Item]>) throws {
+      for message in messages {
+        makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
+        part[keyPath: list].append(message)
+      }
+    }
+    func append(ids: [String], to list: WritableKeyPath<Warren_V1_AssignmentPart, [String]>) {
+      for id in ids {
+        makeRoom(for: id.utf8.count)
+        part[keyPath: list].append(id)
+      }
+    }
     for secret in secrets.updated {
       makeRoom(for: secret.data?.count ?? 0)
       part.updatedSecrets.append(secret.wire)
     }
-    for id in secrets.removed {
-      makeRoom(for: id.rawValue.utf8.count)
-      part.removedSecrets.append(id.rawValue)
-    }
-    for record in network.updated {
-      let message = record.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updatedNetwork.append(message)
-    }
-    for id in network.removed {
-      makeRoom(for: id.utf8.count)
-      part.removedNetwork.append(id)
-    }
-    for record in ingress.updated {
-      let message = record.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updatedIngress.append(message)
-    }
+    append(ids: secrets.removed.map(\.rawValue), to: \.removedSecrets)
+    try append(network.updated.map(\.wire), to: \.updatedNetwork)
+    append(ids: network.removed, to: \.removedNetwork)
+    try append(ingress.updated.map(\.wire), to: \.updatedIngress)
     part.removedIngress = ingress.removed
-    for record in catalog.updated {
-      let message = record.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updatedCatalog.append(message)
-    }
-    for id in catalog.removed {
-      makeRoom(for: id.utf8.count)
-      part.removedCatalog.append(id)
-    }
-    for plan in backups.updated {
-      let message = plan.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updatedBackups.append(message)
-    }
+    try append(catalog.updated.map(\.wire), to: \.updatedCatalog)
+    append(ids: catalog.removed, to: \.removedCatalog)
+    try append(backups.updated.map(\.wire), to: \.updatedBackups)
     part.removedBackups = backups.removed
-    for plan in standbys.updated {
-      let message = plan.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updatedStandbys.append(message)
-    }
+    try append(standbys.updated.map(\.wire), to: \.updatedStandbys)
     part.removedStandbys = standbys.removed
-    for task in tasks.updated {
-      let message = task.wire
-      makeRoom(for: (try message.serializedBytes() as [UInt8]).count)
-      part.updated.append(message)
-    }
-    for id in tasks.removed {
-      makeRoom(for: id.rawValue.utf8.count)
-      part.removed.append(id.rawValue)
-    }
+    try append(tasks.updated.map(\.wire), to: \.updated)
+    append(ids: tasks.removed.map(\.rawValue), to: \.removed)
     return parts + [part]
   }
 }

@@ -4,7 +4,7 @@ package import WarrenProto
 
 extension BackupPolicy {
   package init(wire: Warren_V1_BackupPolicy) throws(WarrenError) {
-    self.init(try Method(wire: wire.method, default: nil, field: "BackupPolicy.method"), command: wire.command)
+    self.init(try Method(wire: wire.method, field: "BackupPolicy.method"), command: wire.command)
   }
 
   package var wire: Warren_V1_BackupPolicy {

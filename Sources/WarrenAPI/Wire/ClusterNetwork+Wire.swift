@@ -56,7 +56,7 @@ extension MeshPeerStatus {
   package init(wire: Warren_V1_Peer) throws(WarrenError) {
     self.init(peer: NodeID(wire.peerID), path: try Path(wire: wire.path, default: .idle, field: "Peer.path"))
     (endpoint, mtu) = (wire.endpoint, Int(wire.mtu))
-    if !wire.relayID.isEmpty { relay = NodeID(wire.relayID) }
+    relay = NodeID(wire: wire.relayID)
     if wire.hasLastHandshake { lastHandshake = Timestamp(wire: wire.lastHandshake) }
     if wire.hasRoundTrip { roundTrip = Duration(wire: wire.roundTrip) }
   }

@@ -4,7 +4,7 @@ package import WarrenProto
 extension ClusterNode {
   package init(wire: Warren_V1_Node) throws(WarrenError) {
     var roles: Set<Role> = []
-    for role in wire.roles { roles.insert(try Role(wire: role, default: nil, field: "Node.roles")) }
+    for role in wire.roles { roles.insert(try Role(wire: role, field: "Node.roles")) }
     self.init(id: NodeID(wire.id), roles: roles, description: NodeDescription(wire: wire.description_p))
     meta = Meta(wire: wire.meta)
     labels = wire.labels

@@ -5,12 +5,12 @@ extension ClusterOperation {
   package init(wire: Warren_V1_Operation) throws(WarrenError) {
     self.init(id: OperationID(wire.id), try Work(wire: wire), subject: wire.subject)
     meta = Meta(wire: wire.meta)
-    state = try State(wire: wire.state, default: nil, field: "Operation.state")
+    state = try State(wire: wire.state, field: "Operation.state")
     findings = try wire.findings.map(Finding.init(wire:))
     if !wire.errorCode.isEmpty {
       failure = Failure(WarrenError(WarrenError.Code(rawValue: wire.errorCode) ?? .internalError, wire.error))
     }
-    targetNode = wire.targetNodeID.isEmpty ? nil : NodeID(wire.targetNodeID)
+    targetNode = NodeID(wire: wire.targetNodeID)
     volumes = wire.volumes
     attempts = Int(wire.attempts)
     copies = wire.copies.map(DataLocation.init(wire:))
@@ -43,12 +43,12 @@ extension ClusterOperation {
 extension ClusterOperation.Work {
   fileprivate init(wire: Warren_V1_Operation) throws(WarrenError) {
     func stage<Stage: RawRepresentable<UInt8>>() throws(WarrenError) -> Stage {
-      try Stage(wire: wire.step, default: nil, field: "Operation.step")
+      try Stage(wire: wire.step, field: "Operation.step")
     }
     let services = wire.serviceIds.map { ServiceID($0) }
-    switch try ClusterOperation.Kind(wire: wire.kind, default: nil, field: "Operation.kind") {
+    switch try ClusterOperation.Kind(wire: wire.kind, field: "Operation.kind") {
     case .moveVolume:
-      self = .moveVolume(to: wire.requestedNodeID.isEmpty ? nil : NodeID(wire.requestedNodeID), try stage())
+      self = .moveVolume(to: NodeID(wire: wire.requestedNodeID), try stage())
     case .drainNode: self = .drainNode(grace: Duration(wire: wire.drainGrace), try stage())
     case .exportVolume: self = .exportVolume(try stage())
     case .deleteStack:

@@ -31,20 +31,20 @@ extension ClusterSecret {
   }
 
   package var wire: Warren_V1_Secret {
-    var message = Warren_V1_Secret()
-    message.id = id.rawValue
-    message.meta = meta.wire
-    message.kind = kind.wire
-    message.name = name
-    message.labels = labels
-    message.version = version
-    message.highestVersion = highestVersion
-    message.versionCreatedAt = versionCreatedAt.wire
-    message.noOffline = isMemoryOnly
-    message.username = username
-    message.bindings = bindings
-    message.restore(unknown)
-    return message
+    .with {
+      $0.id = id.rawValue
+      $0.meta = meta.wire
+      $0.kind = kind.wire
+      $0.name = name
+      $0.labels = labels
+      $0.version = version
+      $0.highestVersion = highestVersion
+      $0.versionCreatedAt = versionCreatedAt.wire
+      $0.noOffline = isMemoryOnly
+      $0.username = username
+      $0.bindings = bindings
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -57,14 +57,14 @@ extension SecretValue {
   }
 
   package var wire: Warren_V1_SecretValue {
-    var message = Warren_V1_SecretValue()
-    message.secretID = secret.rawValue
-    message.meta = meta.wire
-    message.version = version
-    message.sealedData = Data(sealedData)
-    message.fitsEnvironment = fitsEnvironment
-    message.restore(unknown)
-    return message
+    .with {
+      $0.secretID = secret.rawValue
+      $0.meta = meta.wire
+      $0.version = version
+      $0.sealedData = Data(sealedData)
+      $0.fitsEnvironment = fitsEnvironment
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -78,13 +78,17 @@ extension SecretReference {
   }
 
   var wire: Warren_V1_SecretReference {
-    var message = Warren_V1_SecretReference()
-    (message.name, message.target) = (name, target)
-    (message.uid, message.gid, message.mode) = (uid, gid, mode)
-    message.ownedByUser = isOwnedByUser
-    (message.secretID, message.version) = (secretID.rawValue, version)
-    message.restore(unknown)
-    return message
+    .with {
+      $0.name = name
+      $0.target = target
+      $0.uid = uid
+      $0.gid = gid
+      $0.mode = mode
+      $0.ownedByUser = isOwnedByUser
+      $0.secretID = secretID.rawValue
+      $0.version = version
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -96,11 +100,14 @@ extension NodeSecret {
   }
 
   package var wire: Warren_V1_NodeSecret {
-    var message = Warren_V1_NodeSecret()
-    (message.id, message.kind, message.name) = (id.rawValue, kind.wire, name)
-    (message.noOffline, message.username) = (isMemoryOnly, username)
-    if let data { message.data = Data(data) }
-    return message
+    .with {
+      $0.id = id.rawValue
+      $0.kind = kind.wire
+      $0.name = name
+      $0.noOffline = isMemoryOnly
+      $0.username = username
+      if let data { $0.data = Data(data) }
+    }
   }
 }
 

@@ -7,7 +7,7 @@ extension ClusterService {
     meta = Meta(wire: wire.meta)
     revision = wire.revision
     deleting = wire.deleting
-    for revision in wire.revisions { revisions.append(try ServiceRevision(wire: revision)) }
+    revisions = try wire.revisions.map(ServiceRevision.init(wire:))
     if wire.hasRollout { rollout = try Rollout(wire: wire.rollout) }
     waitsToStart = wire.waitsToStart
     imageDigests = wire.imageDigests

@@ -7,7 +7,7 @@ extension ClusterTask {
       id: TaskID(wire.id), serviceID: ServiceID(wire.serviceID), serviceName: wire.serviceName, slot: Int(wire.slot), revision: wire.revision,
       spec: try TaskSpec(wire: wire.spec))
     meta = Meta(wire: wire.meta)
-    nodeID = wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID)
+    nodeID = NodeID(wire: wire.nodeID)
     desiredState = try DesiredState(wire: wire.desiredState, default: .running, field: "Task.desired_state")
     status = try TaskStatus(wire: wire.status)
     if wire.hasProvenAt { provenAt = Timestamp(wire: wire.provenAt) }
@@ -32,36 +32,38 @@ extension ClusterTask {
   }
 
   package var wire: Warren_V1_Task {
-    var message = Warren_V1_Task()
-    message.id = id.rawValue
-    message.meta = meta.wire
-    message.serviceID = serviceID.rawValue
-    message.serviceName = serviceName
-    message.slot = UInt32(clamping: slot)
-    message.nodeID = nodeID?.rawValue ?? ""
-    message.revision = revision
-    message.spec = spec.wire
-    message.desiredState = Warren_V1_DesiredState(desiredState)
-    message.status = status.wire
-    if let provenAt { message.provenAt = provenAt.wire }
-    if let runningSince { message.runningSince = runningSince.wire }
-    if let crashes { message.crashes = crashes.wire }
-    message.standby = isStandby
-    if let retiredAt { message.retiredAt = retiredAt.wire }
-    message.supersededBy = supersededBy
-    message.imageDigest = imageDigest
-    message.rollbackImage = rollbackImage
-    message.startsAfter = startsAfter
-    message.address = address?.description ?? ""
-    (message.volumes, message.volumeNote) = (volumes.map(\.wire), volumeNote)
-    (message.hostname, message.lingers) = (expandedHostname, lingers)
-    message.paths = paths.map(\.wire)
-    message.dataFindings = dataFindings.map(\.wire)
-    message.awaitsVerification = awaitsVerification
-    if let nextImage { message.nextImage = nextImage.wire }
-    if control != ServiceControl() { message.control = control.wire }
-    if let run { message.run = run.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.id = id.rawValue
+      $0.meta = meta.wire
+      $0.serviceID = serviceID.rawValue
+      $0.serviceName = serviceName
+      $0.slot = UInt32(clamping: slot)
+      $0.nodeID = nodeID?.rawValue ?? ""
+      $0.revision = revision
+      $0.spec = spec.wire
+      $0.desiredState = Warren_V1_DesiredState(desiredState)
+      $0.status = status.wire
+      if let provenAt { $0.provenAt = provenAt.wire }
+      if let runningSince { $0.runningSince = runningSince.wire }
+      if let crashes { $0.crashes = crashes.wire }
+      $0.standby = isStandby
+      if let retiredAt { $0.retiredAt = retiredAt.wire }
+      $0.supersededBy = supersededBy
+      $0.imageDigest = imageDigest
+      $0.rollbackImage = rollbackImage
+      $0.startsAfter = startsAfter
+      $0.address = address?.description ?? ""
+      $0.volumes = volumes.map(\.wire)
+      $0.volumeNote = volumeNote
+      $0.hostname = expandedHostname
+      $0.lingers = lingers
+      $0.paths = paths.map(\.wire)
+      $0.dataFindings = dataFindings.map(\.wire)
+      $0.awaitsVerification = awaitsVerification
+      if let nextImage { $0.nextImage = nextImage.wire }
+      if control != ServiceControl() { $0.control = control.wire }
+      if let run { $0.run = run.wire }
+      $0.restore(unknown)
+    }
   }
 }

@@ -6,10 +6,10 @@ extension ClusterVolume {
   package init(wire: Warren_V1_Volume) throws(WarrenError) {
     self.init(id: Identifier(wire.id), name: wire.name, driver: wire.driver)
     (meta, labels, options) = (Meta(wire: wire.meta), wire.labels, VolumeOptions(wire.options))
-    (nodeID, dataID, hasData, bindings) = (wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), wire.dataID, wire.hasData_p, wire.bindings)
+    (nodeID, dataID, hasData, bindings) = (NodeID(wire: wire.nodeID), wire.dataID, wire.hasData_p, wire.bindings)
     if wire.hasOwner { owner = Owner(wire: wire.owner) }
     if wire.hasTransfer { transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term) }
-    if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, default: nil, field: "Volume.hold") }
+    if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, field: "Volume.hold") }
     lastUsers = wire.lastUsers.map { User(service: $0.serviceName, stack: $0.stack, slot: Int($0.slot)) }
     if wire.hasUsedAt { usedAt = Timestamp(wire: wire.usedAt) }
     path = wire.path
@@ -20,7 +20,7 @@ extension ClusterVolume {
     if wire.hasDeclaredStandby { declaredStandby = try StandbyPolicy(wire: wire.declaredStandby) }
     if wire.hasSuperseded { superseded = Superseded(wire: wire.superseded) }
     if wire.disposal != .unspecified {
-      disposal = try Disposal(wire: wire.disposal, default: nil, field: "Volume.disposal")
+      disposal = try Disposal(wire: wire.disposal, field: "Volume.disposal")
     }
     options.sealed = Array(wire.sealedOptions)
     unknown = UnknownFields(of: wire)
@@ -145,7 +145,7 @@ extension VolumeCopy {
 
 extension NodeData.PathState {
   package init(wire: Warren_V1_PathState) throws(WarrenError) {
-    try self.init(wire: wire, default: nil, field: "PathReport.state")
+    try self.init(wire: wire, field: "PathReport.state")
   }
 
   package var wire: Warren_V1_PathState { Warren_V1_PathState(self) }

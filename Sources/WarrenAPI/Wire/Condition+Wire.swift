@@ -15,7 +15,7 @@ extension ConditionSubject {
 extension Condition {
   package init(wire: Warren_V1_Condition) throws(WarrenError) {
     self.init(
-      wire.kind, try Severity(wire: wire.severity, default: nil, field: "Condition.severity"),
+      wire.kind, try Severity(wire: wire.severity, field: "Condition.severity"),
       ConditionSubject(wire: wire.subject), since: Timestamp(wire: wire.since), summary: wire.summary,
       nextStep: wire.nextStep)
     id = wire.id

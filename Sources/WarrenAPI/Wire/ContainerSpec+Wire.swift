@@ -29,31 +29,31 @@ extension ContainerSpec {
   }
 
   package var wire: Warren_V1_ContainerSpec {
-    var message = Warren_V1_ContainerSpec()
-    message.image = image
-    message.entrypoint = entrypoint ?? []
-    message.entrypointSet = entrypoint != nil
-    message.args = args
-    message.env = env
-    message.user = user
-    message.workingDirectory = workingDirectory
-    message.hostname = hostname
-    message.labels = labels
-    message.mounts = mounts.map(\.wire)
-    message.readOnly = readOnly
-    message.capAdd = capAdd
-    message.capDrop = capDrop
-    message.devices = devices
-    message.init_p = initProcess
-    message.stopSignal = stopSignal
-    message.stopGrace = stopGrace.wire
-    message.ulimits = ulimits.map(\.wire)
-    message.allowNewPrivileges = allowNewPrivileges
-    message.secrets = secrets.map(\.wire)
-    message.secretEnv = secretEnv.map(\.wire)
-    message.configs = configs.map(\.wire)
-    if options != ContainerOptions() { message.options = options.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.image = image
+      $0.entrypoint = entrypoint ?? []
+      $0.entrypointSet = entrypoint != nil
+      $0.args = args
+      $0.env = env
+      $0.user = user
+      $0.workingDirectory = workingDirectory
+      $0.hostname = hostname
+      $0.labels = labels
+      $0.mounts = mounts.map(\.wire)
+      $0.readOnly = readOnly
+      $0.capAdd = capAdd
+      $0.capDrop = capDrop
+      $0.devices = devices
+      $0.init_p = initProcess
+      $0.stopSignal = stopSignal
+      $0.stopGrace = stopGrace.wire
+      $0.ulimits = ulimits.map(\.wire)
+      $0.allowNewPrivileges = allowNewPrivileges
+      $0.secrets = secrets.map(\.wire)
+      $0.secretEnv = secretEnv.map(\.wire)
+      $0.configs = configs.map(\.wire)
+      if options != ContainerOptions() { $0.options = options.wire }
+      $0.restore(unknown)
+    }
   }
 }

@@ -32,10 +32,10 @@ extension TerminalSize {
   }
 
   package var wire: Warren_V1_TerminalSize {
-    var message = Warren_V1_TerminalSize()
-    message.columns = columns
-    message.rows = rows
-    return message
+    .with {
+      $0.columns = columns
+      $0.rows = rows
+    }
   }
 }
 
@@ -55,13 +55,13 @@ extension ExecInput {
   }
 
   package var wire: Warren_V1_ExecRequest {
-    var message = Warren_V1_ExecRequest()
-    switch self {
-    case .stdin(let bytes): message.stdin = Data(bytes)
-    case .resize(let size): message.resize = size.wire
-    case .stdinClosed: message.stdinClosed = true
+    .with {
+      switch self {
+      case .stdin(let bytes): $0.stdin = Data(bytes)
+      case .resize(let size): $0.resize = size.wire
+      case .stdinClosed: $0.stdinClosed = true
+      }
     }
-    return message
   }
 }
 
@@ -77,12 +77,12 @@ extension ExecOutput {
   }
 
   package var wire: Warren_V1_ExecResponse {
-    var message = Warren_V1_ExecResponse()
-    switch self {
-    case .stdout(let bytes): message.stdout = Data(bytes)
-    case .stderr(let bytes): message.stderr = Data(bytes)
-    case .exit(let code): message.exitCode = code
+    .with {
+      switch self {
+      case .stdout(let bytes): $0.stdout = Data(bytes)
+      case .stderr(let bytes): $0.stderr = Data(bytes)
+      case .exit(let code): $0.exitCode = code
+      }
     }
-    return message
   }
 }

@@ -5,7 +5,7 @@ extension FileTree {
   package init(wire: Warren_V1_FileTree) throws(WarrenError) {
     self.init()
     for file in wire.files {
-      let kind = try SyncedFile.Kind(wire: file.kind, default: nil, field: "SyncedFile.kind")
+      let kind = try SyncedFile.Kind(wire: file.kind, field: "SyncedFile.kind")
       self[file.path] = SyncedFile(kind, size: file.size, digest: file.digest, mode: file.mode)
     }
   }
@@ -29,7 +29,7 @@ extension FileSync {
   package init(wire: Warren_V1_FileSync) throws(WarrenError) {
     self.init()
     files = try FileTree(wire: wire.tree)
-    for (path, rule) in wire.rules { rules[path] = try Rule(wire: rule, default: nil, field: "FileSync.rules") }
+    for (path, rule) in wire.rules { rules[path] = try Rule(wire: rule, field: "FileSync.rules") }
     contents = wire.contents
     isDryRun = wire.dryRun
     dataID = wire.dataID

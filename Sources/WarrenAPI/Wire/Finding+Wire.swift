@@ -3,7 +3,7 @@ package import WarrenProto
 
 extension ObjectName {
   package init(wire: Warren_V1_ObjectName) throws(WarrenError) {
-    self.init(try Kind(wire: wire.kind, default: nil, field: "ObjectName.kind"), wire.name)
+    self.init(try Kind(wire: wire.kind, field: "ObjectName.kind"), wire.name)
   }
 
   package var wire: Warren_V1_ObjectName {
@@ -17,8 +17,8 @@ extension ObjectName {
 extension Finding {
   package init(wire: Warren_V1_Finding) throws(WarrenError) {
     self.init(
-      try Kind(wire: wire.kind, default: nil, field: "Finding.kind"), try ObjectName(wire: wire.object),
-      on: wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID), text: wire.text)
+      try Kind(wire: wire.kind, field: "Finding.kind"), try ObjectName(wire: wire.object),
+      on: NodeID(wire: wire.nodeID), text: wire.text)
     position = wire.position
     path = wire.path
   }

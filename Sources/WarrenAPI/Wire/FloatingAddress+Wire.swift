@@ -39,7 +39,7 @@ extension AddressStatus {
   var wire: Warren_V1_AddressStatus {
     .with {
       $0.ip = ip.description
-      $0.state = Warren_V1_AddressState(rawValue: Int(state.rawValue)) ?? .unspecified
+      $0.state = Warren_V1_AddressState(state)
       $0.detail = detail
     }
   }

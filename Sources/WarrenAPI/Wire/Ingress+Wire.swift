@@ -14,15 +14,15 @@ extension IngressSettings {
   }
 
   package var wire: Warren_V1_IngressSettings {
-    var message = Warren_V1_IngressSettings()
-    message.email = email
-    message.acmeServer = acmeServer
-    message.acmeCa = acmeCA
-    message.image = image
-    message.constraints = constraints
-    if let address { message.address = address.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.email = email
+      $0.acmeServer = acmeServer
+      $0.acmeCa = acmeCA
+      $0.image = image
+      $0.constraints = constraints
+      if let address { $0.address = address.wire }
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -63,21 +63,21 @@ extension IngressRecord {
   }
 
   package var wire: Warren_V1_IngressRecord {
-    var message = Warren_V1_IngressRecord()
-    switch self {
-    case .route(let route):
-      message.route.serviceID = route.id.rawValue
-      message.route.name = route.name
-      message.route.virtualIp = route.virtualIP.description
-      message.route.hosts = route.hosts.map(\.wire)
-      message.route.labels = route.labels
-    case .certificate(let certificate):
-      message.certificate.id = certificate.id
-      message.certificate.chain = certificate.chain
-      message.certificate.key = certificate.key
-    case .account(let thumbprint): message.accountThumbprint = thumbprint
-    case .address(let plan): message.address = plan.wire
+    .with {
+      switch self {
+      case .route(let route):
+        $0.route.serviceID = route.id.rawValue
+        $0.route.name = route.name
+        $0.route.virtualIp = route.virtualIP.description
+        $0.route.hosts = route.hosts.map(\.wire)
+        $0.route.labels = route.labels
+      case .certificate(let certificate):
+        $0.certificate.id = certificate.id
+        $0.certificate.chain = certificate.chain
+        $0.certificate.key = certificate.key
+      case .account(let thumbprint): $0.accountThumbprint = thumbprint
+      case .address(let plan): $0.address = plan.wire
+      }
     }
-    return message
   }
 }

@@ -40,7 +40,7 @@ extension GrantorStatus {
   package init(wire: Warren_V1_GrantorStatus) {
     self.init(
       remaining: Duration(wire: wire.remaining), silence: Duration(wire: wire.silence),
-      hasHeardPrimary: wire.heardPrimary, revokedFor: wire.revokedFor.isEmpty ? nil : OperationID(wire.revokedFor))
+      hasHeardPrimary: wire.heardPrimary, revokedFor: OperationID(wire: wire.revokedFor))
   }
 
   package var wire: Warren_V1_GrantorStatus {

@@ -10,11 +10,11 @@ extension LogLine {
 
   /// Without whose line it is.
   package var wire: Warren_V1_LogEntry {
-    var message = Warren_V1_LogEntry()
-    message.at = at.wire
-    message.stream = Warren_V1_LogStream(stream)
-    message.line = Data(bytes)
-    return message
+    .with {
+      $0.at = at.wire
+      $0.stream = Warren_V1_LogStream(stream)
+      $0.line = Data(bytes)
+    }
   }
 
   /// - Parameter task: whose line it is.

@@ -4,15 +4,23 @@ package import WarrenProto
 extension Meta {
   package init(wire: Warren_V1_Meta) {
     self.init(
-      version: wire.version, createdAt: wire.hasCreatedAt ? Timestamp(wire: wire.createdAt) : .epoch,
-      updatedAt: wire.hasUpdatedAt ? Timestamp(wire: wire.updatedAt) : .epoch)
+      version: wire.version, createdAt: Timestamp(wire: wire.createdAt),
+      updatedAt: Timestamp(wire: wire.updatedAt))
   }
 
   package var wire: Warren_V1_Meta {
-    var message = Warren_V1_Meta()
-    message.version = version
-    if createdAt != .epoch { message.createdAt = createdAt.wire }
-    if updatedAt != .epoch { message.updatedAt = updatedAt.wire }
-    return message
+    .with {
+      $0.version = version
+      if createdAt != .epoch { $0.createdAt = createdAt.wire }
+      if updatedAt != .epoch { $0.updatedAt = updatedAt.wire }
+    }
+  }
+}
+
+extension Identifier {
+  /// Nil for a field that is not set.
+  init?(wire: String) {
+    if wire.isEmpty { return nil }
+    self.init(wire)
   }
 }

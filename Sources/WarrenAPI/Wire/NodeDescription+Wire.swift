@@ -14,19 +14,19 @@ extension NodeDescription {
   }
 
   package var wire: Warren_V1_NodeDescription {
-    var message = Warren_V1_NodeDescription()
-    message.hostname = hostname
-    message.os = os
-    message.architecture = architecture
-    message.resources = resources.wire
-    message.runtimeVersion = runtimeVersion
-    message.warrenVersion = warrenVersion
-    message.kernel = kernel
-    message.featureLevel = featureLevel.rawValue
-    if let underlay { message.underlay = underlay.wire }
-    message.ownPorts = ownPorts.map(\.wire)
-    if let floatingAddress { message.floatingAddress = floatingAddress.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.hostname = hostname
+      $0.os = os
+      $0.architecture = architecture
+      $0.resources = resources.wire
+      $0.runtimeVersion = runtimeVersion
+      $0.warrenVersion = warrenVersion
+      $0.kernel = kernel
+      $0.featureLevel = featureLevel.rawValue
+      if let underlay { $0.underlay = underlay.wire }
+      $0.ownPorts = ownPorts.map(\.wire)
+      if let floatingAddress { $0.floatingAddress = floatingAddress.wire }
+      $0.restore(unknown)
+    }
   }
 }

@@ -5,19 +5,19 @@ extension NodeImage {
   package init(wire: Warren_V1_Image) {
     self.init(
       reference: wire.reference, digest: wire.digest, sizeBytes: wire.sizeBytes,
-      createdAt: wire.hasCreatedAt ? Timestamp(wire: wire.createdAt) : .epoch, inUse: wire.inUse)
+      createdAt: Timestamp(wire: wire.createdAt), inUse: wire.inUse)
   }
 
   /// - Parameter node: where the image is.
   package func wire(on node: NodeID) -> Warren_V1_Image {
-    var message = Warren_V1_Image()
-    message.reference = reference
-    message.digest = digest
-    message.sizeBytes = sizeBytes
-    if createdAt != .epoch { message.createdAt = createdAt.wire }
-    message.nodeID = node.rawValue
-    message.inUse = inUse
-    return message
+    .with {
+      $0.reference = reference
+      $0.digest = digest
+      $0.sizeBytes = sizeBytes
+      if createdAt != .epoch { $0.createdAt = createdAt.wire }
+      $0.nodeID = node.rawValue
+      $0.inUse = inUse
+    }
   }
 }
 
@@ -28,11 +28,11 @@ extension PullProgress {
   }
 
   package func wire(on node: NodeID) -> Warren_V1_PullImageProgress {
-    var progress = Warren_V1_PullImageProgress()
-    progress.message = message
-    progress.doneBytes = doneBytes
-    progress.totalBytes = totalBytes
-    if let image { progress.image = image.wire(on: node) }
-    return progress
+    .with {
+      $0.message = message
+      $0.doneBytes = doneBytes
+      $0.totalBytes = totalBytes
+      if let image { $0.image = image.wire(on: node) }
+    }
   }
 }

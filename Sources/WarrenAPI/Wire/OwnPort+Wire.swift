@@ -4,7 +4,7 @@ package import WarrenProto
 extension OwnPort {
   package init(wire: Warren_V1_OwnPort) throws(WarrenError) {
     self.init(
-      try Use(wire: wire.use, default: nil, field: "OwnPort.use"), port: UInt16(clamping: wire.port),
+      try Use(wire: wire.use, field: "OwnPort.use"), port: UInt16(clamping: wire.port),
       secondPort: UInt16(clamping: wire.secondPort))
     isYielded = wire.yielded
   }

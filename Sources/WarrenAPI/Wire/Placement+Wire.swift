@@ -11,11 +11,11 @@ extension Placement {
   }
 
   package var wire: Warren_V1_Placement {
-    var message = Warren_V1_Placement()
-    message.constraints = constraints
-    message.maxPerNode = UInt32(clamping: maxPerNode)
-    message.spread = spread
-    message.restore(unknown)
-    return message
+    .with {
+      $0.constraints = constraints
+      $0.maxPerNode = UInt32(clamping: maxPerNode)
+      $0.spread = spread
+      $0.restore(unknown)
+    }
   }
 }

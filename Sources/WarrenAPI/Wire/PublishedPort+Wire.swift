@@ -12,15 +12,15 @@ extension PublishedPort {
   }
 
   package var wire: Warren_V1_PublishedPort {
-    var message = Warren_V1_PublishedPort()
-    message.hostIp = hostIP
-    message.hostPort = UInt32(hostPort)
-    message.containerPort = UInt32(containerPort)
-    message.protocol = Warren_V1_Protocol(transport)
-    message.mesh = isMesh
-    message.assigned = isAssigned
-    message.restore(unknown)
-    return message
+    .with {
+      $0.hostIp = hostIP
+      $0.hostPort = UInt32(hostPort)
+      $0.containerPort = UInt32(containerPort)
+      $0.protocol = Warren_V1_Protocol(transport)
+      $0.mesh = isMesh
+      $0.assigned = isAssigned
+      $0.restore(unknown)
+    }
   }
 
   private static func port(_ number: UInt32) throws(WarrenError) -> UInt16 {

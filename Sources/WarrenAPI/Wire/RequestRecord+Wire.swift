@@ -10,13 +10,13 @@ extension RequestRecord {
   }
 
   package var wire: Warren_V1_RequestRecord {
-    var message = Warren_V1_RequestRecord()
-    message.requestID = id.rawValue
-    message.meta = meta.wire
-    message.method = method
-    message.objectID = objectID
-    if let previousReplicas { message.previousReplicas = UInt32(clamping: previousReplicas) }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.requestID = id.rawValue
+      $0.meta = meta.wire
+      $0.method = method
+      $0.objectID = objectID
+      if let previousReplicas { $0.previousReplicas = UInt32(clamping: previousReplicas) }
+      $0.restore(unknown)
+    }
   }
 }

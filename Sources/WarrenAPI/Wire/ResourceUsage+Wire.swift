@@ -14,15 +14,24 @@ extension ResourceUsage {
   }
 
   package func wire(on node: NodeID) -> Warren_V1_Usage {
-    var wire = Warren_V1_Usage()
-    if let owner {
-      (wire.taskID, wire.containerID, wire.slot) = (owner.task.rawValue, owner.container, UInt32(clamping: owner.slot))
-      (wire.service, wire.stack) = (owner.service, owner.stack)
+    .with {
+      if let owner {
+        $0.taskID = owner.task.rawValue
+        $0.containerID = owner.container
+        $0.slot = UInt32(clamping: owner.slot)
+        $0.service = owner.service
+        $0.stack = owner.stack
+      }
+      $0.nodeID = node.rawValue
+      $0.at = at.wire
+      $0.cpuSeconds = cpuSeconds
+      $0.processes = UInt32(clamping: processes)
+      $0.memoryBytes = memoryBytes
+      $0.memoryLimitBytes = memoryLimitBytes
+      $0.networkReceivedBytes = networkReceivedBytes
+      $0.networkSentBytes = networkSentBytes
+      $0.diskReadBytes = diskReadBytes
+      $0.diskWrittenBytes = diskWrittenBytes
     }
-    (wire.nodeID, wire.at, wire.cpuSeconds, wire.processes) = (node.rawValue, at.wire, cpuSeconds, UInt32(clamping: processes))
-    (wire.memoryBytes, wire.memoryLimitBytes) = (memoryBytes, memoryLimitBytes)
-    (wire.networkReceivedBytes, wire.networkSentBytes) = (networkReceivedBytes, networkSentBytes)
-    (wire.diskReadBytes, wire.diskWrittenBytes) = (diskReadBytes, diskWrittenBytes)
-    return wire
   }
 }

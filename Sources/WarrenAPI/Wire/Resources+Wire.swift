@@ -8,10 +8,10 @@ extension Resources {
   }
 
   package var wire: Warren_V1_Resources {
-    var message = Warren_V1_Resources()
-    message.nanoCpus = nanoCPUs
-    message.memoryBytes = memoryBytes
-    message.restore(unknown)
-    return message
+    .with {
+      $0.nanoCpus = nanoCPUs
+      $0.memoryBytes = memoryBytes
+      $0.restore(unknown)
+    }
   }
 }

@@ -12,12 +12,12 @@ extension RestartPolicy {
   }
 
   package var wire: Warren_V1_RestartPolicy {
-    var message = Warren_V1_RestartPolicy()
-    message.condition = Warren_V1_RestartCondition(condition)
-    message.delay = delay.wire
-    message.maxAttempts = UInt32(clamping: maxAttempts)
-    if window != .zero { message.window = window.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.condition = Warren_V1_RestartCondition(condition)
+      $0.delay = delay.wire
+      $0.maxAttempts = UInt32(clamping: maxAttempts)
+      if window != .zero { $0.window = window.wire }
+      $0.restore(unknown)
+    }
   }
 }

@@ -3,11 +3,11 @@ package import WarrenProto
 
 extension RestoreRequest {
   package init(wire: Warren_V1_Restore) throws(WarrenError) {
-    self.init(try Scope(wire: wire.scope, default: nil, field: "Restore.scope"), name: wire.name)
+    self.init(try Scope(wire: wire.scope, field: "Restore.scope"), name: wire.name)
     destination = wire.destination
     if wire.hasAt { at = Timestamp(wire: wire.at) }
     newName = wire.newName
-    node = wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID)
+    node = NodeID(wire: wire.nodeID)
     isAlone = wire.alone
     choices = wire.choices.mapValues { NodeID($0) }
   }
@@ -51,7 +51,7 @@ extension SnapshotFetch {
 
 extension PathSwitchStep {
   package init(wire: Warren_V1_PathSwitch.Step) throws(WarrenError) {
-    try self.init(wire: wire, default: nil, field: "PathSwitch.step")
+    try self.init(wire: wire, field: "PathSwitch.step")
   }
 
   package var wire: Warren_V1_PathSwitch.Step { Warren_V1_PathSwitch.Step(self) }

@@ -3,16 +3,16 @@ import WarrenProto
 
 extension RevokedCertificate {
   init(wire: Warren_V1_RevokedCertificate) {
-    self.init(serial: wire.serial, subject: wire.subject, expiresAt: wire.hasExpiresAt ? Timestamp(wire: wire.expiresAt) : .epoch)
+    self.init(serial: wire.serial, subject: wire.subject, expiresAt: Timestamp(wire: wire.expiresAt))
     unknown = UnknownFields(of: wire)
   }
 
   var wire: Warren_V1_RevokedCertificate {
-    var message = Warren_V1_RevokedCertificate()
-    message.serial = serial
-    message.subject = subject
-    if expiresAt != .epoch { message.expiresAt = expiresAt.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.serial = serial
+      $0.subject = subject
+      if expiresAt != .epoch { $0.expiresAt = expiresAt.wire }
+      $0.restore(unknown)
+    }
   }
 }

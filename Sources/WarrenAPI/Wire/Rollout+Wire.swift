@@ -4,9 +4,9 @@ package import WarrenProto
 extension Rollout {
   package init(wire: Warren_V1_Rollout) throws(WarrenError) {
     self.init(
-      try Kind(wire: wire.kind, default: nil, field: "Rollout.kind"), from: wire.fromRevision, to: wire.toRevision,
+      try Kind(wire: wire.kind, field: "Rollout.kind"), from: wire.fromRevision, to: wire.toRevision,
       at: Timestamp(wire: wire.startedAt))
-    state = try State(wire: wire.state, default: nil, field: "Rollout.state")
+    state = try State(wire: wire.state, field: "Rollout.state")
     if wire.hasEndedAt { endedAt = Timestamp(wire: wire.endedAt) }
     message = wire.message
     failures = Int(wire.failures)
@@ -22,26 +22,27 @@ extension Rollout {
   }
 
   package var wire: Warren_V1_Rollout {
-    var wire = Warren_V1_Rollout()
-    wire.kind = Warren_V1_RolloutKind(kind)
-    wire.state = Warren_V1_RolloutState(state)
-    wire.fromRevision = from
-    wire.toRevision = to
-    wire.startedAt = startedAt.wire
-    if let endedAt { wire.endedAt = endedAt.wire }
-    wire.message = message
-    wire.failures = UInt32(clamping: failures)
-    wire.failedTasks = failedTasks.map(\.rawValue)
-    wire.lastLines = lastLines
-    (wire.strategy, wire.canaryWeights) = (strategy.wire, strategy.weights)
-    if let keep = strategy.keep { wire.keep = keep }
-    wire.promotions = UInt32(clamping: promotions)
-    if let promotedAt { wire.promotedAt = promotedAt.wire }
-    wire.pausedByFailure = isPausedByFailure
-    wire.rolledBackByFailure = isRolledBackByFailure
-    wire.rebalance = isRebalance
-    wire.restore(unknown)
-    return wire
+    .with {
+      $0.kind = Warren_V1_RolloutKind(kind)
+      $0.state = Warren_V1_RolloutState(state)
+      $0.fromRevision = from
+      $0.toRevision = to
+      $0.startedAt = startedAt.wire
+      if let endedAt { $0.endedAt = endedAt.wire }
+      $0.message = message
+      $0.failures = UInt32(clamping: failures)
+      $0.failedTasks = failedTasks.map(\.rawValue)
+      $0.lastLines = lastLines
+      $0.strategy = strategy.wire
+      $0.canaryWeights = strategy.weights
+      if let keep = strategy.keep { $0.keep = keep }
+      $0.promotions = UInt32(clamping: promotions)
+      if let promotedAt { $0.promotedAt = promotedAt.wire }
+      $0.pausedByFailure = isPausedByFailure
+      $0.rolledBackByFailure = isRolledBackByFailure
+      $0.rebalance = isRebalance
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -52,11 +53,11 @@ extension ServiceRevision {
   }
 
   package var wire: Warren_V1_ServiceRevision {
-    var message = Warren_V1_ServiceRevision()
-    message.number = number
-    message.task = task.wire
-    message.madeAt = madeAt.wire
-    message.restore(unknown)
-    return message
+    .with {
+      $0.number = number
+      $0.task = task.wire
+      $0.madeAt = madeAt.wire
+      $0.restore(unknown)
+    }
   }
 }

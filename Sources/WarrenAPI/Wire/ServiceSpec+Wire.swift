@@ -20,7 +20,7 @@ extension ServiceSpec {
     startsAfter = wire.startsAfter
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
-    for name in wire.https { https.append(try HTTPSName(wire: name)) }
+    https = try wire.https.map(HTTPSName.init(wire:))
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     for (target, policy) in wire.standbys { standbys[target] = try StandbyPolicy(wire: policy) }
@@ -28,24 +28,24 @@ extension ServiceSpec {
   }
 
   package var wire: Warren_V1_ServiceSpec {
-    var message = Warren_V1_ServiceSpec()
-    message.name = name
-    message.labels = labels
-    switch mode {
-    case .replicated(let replicas): message.replicated.replicas = UInt32(clamping: replicas)
-    case .global: message.global = Warren_V1_GlobalMode()
+    .with {
+      $0.name = name
+      $0.labels = labels
+      switch mode {
+      case .replicated(let replicas): $0.replicated.replicas = UInt32(clamping: replicas)
+      case .global: $0.global = Warren_V1_GlobalMode()
+      }
+      $0.task = task.wire
+      if update != UpdatePolicy() { $0.update = update.wire }
+      if rollback != UpdatePolicy() { $0.rollback = rollback.wire }
+      $0.startsAfter = startsAfter
+      $0.startsAfterCompletion = startsAfterCompletion
+      $0.startsAfterStart = startsAfterStart
+      $0.https = https.map(\.wire)
+      if let schedule { $0.schedule = schedule.wire }
+      $0.backups = backups.mapValues(\.wire)
+      $0.standbys = standbys.mapValues(\.wire)
+      $0.restore(unknown)
     }
-    message.task = task.wire
-    if update != UpdatePolicy() { message.update = update.wire }
-    if rollback != UpdatePolicy() { message.rollback = rollback.wire }
-    message.startsAfter = startsAfter
-    message.startsAfterCompletion = startsAfterCompletion
-    message.startsAfterStart = startsAfterStart
-    message.https = https.map(\.wire)
-    if let schedule { message.schedule = schedule.wire }
-    message.backups = backups.mapValues(\.wire)
-    message.standbys = standbys.mapValues(\.wire)
-    message.restore(unknown)
-    return message
   }
 }

@@ -6,7 +6,7 @@ extension StandbyPolicy {
   /// - Parameter base: supplies the fields that are absent.
   package init(wire: Warren_V1_StandbyPolicy, base: StandbyPolicy = StandbyPolicy()) throws(WarrenError) {
     self = base
-    if wire.hasNodeID { node = wire.nodeID.isEmpty ? nil : NodeID(wire.nodeID) }
+    if wire.hasNodeID { node = NodeID(wire: wire.nodeID) }
     if wire.hasInterval { interval = Duration(wire: wire.interval) }
     failover = try Failover(wire: wire.failover, default: base.failover, field: "StandbyPolicy.failover")
     if wire.hasMaxLoss { maxLoss = Duration(wire: wire.maxLoss) }
@@ -41,21 +41,21 @@ extension StandbyGroup {
   }
 
   package var wire: Warren_V1_StandbyGroup {
-    var message = Warren_V1_StandbyGroup()
-    message.id = id.rawValue
-    message.meta = meta.wire
-    for (volume, dataID) in members { message.members[volume.rawValue] = dataID }
-    message.policy = policy.wire
-    message.primaryNodeID = primary.rawValue
-    if let standbyNode { message.standbyNodeID = standbyNode.rawValue }
-    message.epoch = epoch
-    message.generation = generation
-    message.sealedKey = Data(sealedKey)
-    if let promotion { message.promotionID = promotion.operation.rawValue }
-    if let lastFailover { message.lastFailover = lastFailover.wire }
-    if let move { message.moveID = move.rawValue }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.id = id.rawValue
+      $0.meta = meta.wire
+      for (volume, dataID) in members { $0.members[volume.rawValue] = dataID }
+      $0.policy = policy.wire
+      $0.primaryNodeID = primary.rawValue
+      if let standbyNode { $0.standbyNodeID = standbyNode.rawValue }
+      $0.epoch = epoch
+      $0.generation = generation
+      $0.sealedKey = Data(sealedKey)
+      if let promotion { $0.promotionID = promotion.operation.rawValue }
+      if let lastFailover { $0.lastFailover = lastFailover.wire }
+      if let move { $0.moveID = move.rawValue }
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -93,7 +93,7 @@ extension ClusterVolume.Superseded {
 extension StandbyPlan {
   package init(wire: Warren_V1_StandbyPlan) throws(WarrenError) {
     self.init(group: try StandbyGroup(wire: wire.group), volumes: [], key: Array(wire.key))
-    for volume in wire.volumes { volumes.append(try ClusterVolume(wire: volume)) }
+    volumes = try wire.volumes.map(ClusterVolume.init(wire:))
   }
 
   package var wire: Warren_V1_StandbyPlan {

@@ -10,12 +10,12 @@ extension TaskHealth {
   }
 
   package var wire: Warren_V1_TaskHealth {
-    var message = Warren_V1_TaskHealth()
-    message.state = Warren_V1_HealthState(state)
-    message.ready = isReady
-    message.output = output
-    message.lastLines = lastLines
-    message.restore(unknown)
-    return message
+    .with {
+      $0.state = Warren_V1_HealthState(state)
+      $0.ready = isReady
+      $0.output = output
+      $0.lastLines = lastLines
+      $0.restore(unknown)
+    }
   }
 }

@@ -9,7 +9,7 @@ extension TaskRun {
     isAttached = wire.attached
     isRemovedAfterwards = wire.remove
     timeout = Duration(wire: wire.timeout)
-    if !wire.preferredNodeID.isEmpty { preferredNode = NodeID(wire.preferredNodeID) }
+    preferredNode = NodeID(wire: wire.preferredNodeID)
   }
 
   var wire: Warren_V1_TaskRun {

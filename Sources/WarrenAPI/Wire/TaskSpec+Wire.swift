@@ -23,24 +23,25 @@ extension TaskSpec {
   }
 
   package var wire: Warren_V1_TaskSpec {
-    var message = Warren_V1_TaskSpec()
-    message.container = container.wire
-    if limits != Resources() { message.limits = limits.wire }
-    if reservations != Resources() { message.reservations = reservations.wire }
-    message.restart = restart.wire
-    message.placement = placement.wire
-    message.network = Warren_V1_NetworkMode(network)
-    message.ports = ports.map(\.wire)
-    message.pidsLimit = UInt32(clamping: pidsLimit)
-    if let readiness { message.readiness = readiness.wire }
-    if let liveness { message.liveness = liveness.wire }
-    message.ignoreImageHealth = ignoresImageHealth
-    message.networks = networks.map(\.wire)
-    message.networkAliases = networkAliases
-    message.pin = pin
-    (message.dnsRoundRobin, message.networkOf) = (isRoundRobin, networkOf)
-    if let imageCheckTimings { message.imageCheckTimings = imageCheckTimings.wire }
-    message.restore(unknown)
-    return message
+    .with {
+      $0.container = container.wire
+      if limits != Resources() { $0.limits = limits.wire }
+      if reservations != Resources() { $0.reservations = reservations.wire }
+      $0.restart = restart.wire
+      $0.placement = placement.wire
+      $0.network = Warren_V1_NetworkMode(network)
+      $0.ports = ports.map(\.wire)
+      $0.pidsLimit = UInt32(clamping: pidsLimit)
+      if let readiness { $0.readiness = readiness.wire }
+      if let liveness { $0.liveness = liveness.wire }
+      $0.ignoreImageHealth = ignoresImageHealth
+      $0.networks = networks.map(\.wire)
+      $0.networkAliases = networkAliases
+      $0.pin = pin
+      $0.dnsRoundRobin = isRoundRobin
+      $0.networkOf = networkOf
+      if let imageCheckTimings { $0.imageCheckTimings = imageCheckTimings.wire }
+      $0.restore(unknown)
+    }
   }
 }

@@ -5,7 +5,7 @@ extension TaskStatus {
   package init(wire: Warren_V1_TaskStatus) throws(WarrenError) {
     self.init(
       state: try TaskState(wire: wire.state, default: .pending, field: "TaskStatus.state"), attempt: Int(wire.attempt), message: wire.message,
-      since: wire.hasSince ? Timestamp(wire: wire.since) : .epoch)
+      since: Timestamp(wire: wire.since))
     containerID = wire.containerID
     pid = Int(wire.pid)
     address = wire.address
@@ -26,29 +26,31 @@ extension TaskStatus {
   }
 
   package var wire: Warren_V1_TaskStatus {
-    var status = Warren_V1_TaskStatus()
-    status.attempt = UInt32(clamping: attempt)
-    status.state = Warren_V1_TaskState(state)
-    status.message = message
-    if since != .epoch { status.since = since.wire }
-    status.containerID = containerID
-    status.pid = UInt32(clamping: pid)
-    status.address = address
-    if let lastExit { status.lastExit = lastExit.wire }
-    if let nextAttemptAt { status.nextAttemptAt = nextAttemptAt.wire }
-    if let health { status.health = health.wire }
-    if let imageCheck { status.imageCheck = imageCheck.wire }
-    status.standby = isStandby
-    status.imageDigest = imageDigest
-    (status.mountedVolumes, status.anonymousVolumes, status.exposedPorts) = (hasMountedVolumes, anonymousVolumes, exposedPorts)
-    if let nextImage { status.nextImage = nextImage.wire }
-    status.postStartDone = isPostStartDone
-    status.postStartFailure = postStartFailure
-    status.warnings = warnings
-    status.stopped = isStopped
-    status.controlGeneration = controlGeneration
-    status.restore(unknown)
-    return status
+    .with {
+      $0.attempt = UInt32(clamping: attempt)
+      $0.state = Warren_V1_TaskState(state)
+      $0.message = message
+      if since != .epoch { $0.since = since.wire }
+      $0.containerID = containerID
+      $0.pid = UInt32(clamping: pid)
+      $0.address = address
+      if let lastExit { $0.lastExit = lastExit.wire }
+      if let nextAttemptAt { $0.nextAttemptAt = nextAttemptAt.wire }
+      if let health { $0.health = health.wire }
+      if let imageCheck { $0.imageCheck = imageCheck.wire }
+      $0.standby = isStandby
+      $0.imageDigest = imageDigest
+      $0.mountedVolumes = hasMountedVolumes
+      $0.anonymousVolumes = anonymousVolumes
+      $0.exposedPorts = exposedPorts
+      if let nextImage { $0.nextImage = nextImage.wire }
+      $0.postStartDone = isPostStartDone
+      $0.postStartFailure = postStartFailure
+      $0.warnings = warnings
+      $0.stopped = isStopped
+      $0.controlGeneration = controlGeneration
+      $0.restore(unknown)
+    }
   }
 }
 
@@ -58,9 +60,9 @@ extension TaskStatusUpdate {
   }
 
   package var wire: Warren_V1_TaskStatusUpdate {
-    var message = Warren_V1_TaskStatusUpdate()
-    message.taskID = taskID.rawValue
-    message.status = status.wire
-    return message
+    .with {
+      $0.taskID = taskID.rawValue
+      $0.status = status.wire
+    }
   }
 }

@@ -8,11 +8,11 @@ extension Ulimit {
   }
 
   package var wire: Warren_V1_Ulimit {
-    var message = Warren_V1_Ulimit()
-    message.name = name
-    message.soft = soft
-    message.hard = hard
-    message.restore(unknown)
-    return message
+    .with {
+      $0.name = name
+      $0.soft = soft
+      $0.hard = hard
+      $0.restore(unknown)
+    }
   }
 }

@@ -10,7 +10,7 @@ extension UpdatePolicy {
     case nil: break
     }
     if wire.hasDelay { delay = Duration(wire: wire.delay) }
-    if wire.order != .unspecified { order = try Order(wire: wire.order, default: nil, field: "UpdatePolicy.order") }
+    if wire.order != .unspecified { order = try Order(wire: wire.order, field: "UpdatePolicy.order") }
     if wire.hasMonitor { monitor = Duration(wire: wire.monitor) }
     failureAction = try FailureAction(wire: wire.failureAction, default: failureAction, field: "UpdatePolicy.failure_action")
     maxFailureRatio = wire.maxFailureRatio
@@ -19,19 +19,20 @@ extension UpdatePolicy {
   }
 
   package var wire: Warren_V1_UpdatePolicy {
-    var message = Warren_V1_UpdatePolicy()
-    switch parallelism {
-    case .slots(let count): message.slots = UInt32(clamping: count)
-    case .percent(let percent): message.percent = UInt32(clamping: percent)
+    .with {
+      switch parallelism {
+      case .slots(let count): $0.slots = UInt32(clamping: count)
+      case .percent(let percent): $0.percent = UInt32(clamping: percent)
+      }
+      if delay != .zero { $0.delay = delay.wire }
+      if let order { $0.order = Warren_V1_UpdateOrder(order) }
+      $0.monitor = monitor.wire
+      $0.failureAction = Warren_V1_UpdateFailureAction(failureAction)
+      $0.maxFailureRatio = maxFailureRatio
+      $0.strategy = strategy.wire
+      $0.canaryWeights = strategy.weights
+      if let keep = strategy.keep { $0.keep = keep }
+      $0.restore(unknown)
     }
-    if delay != .zero { message.delay = delay.wire }
-    if let order { message.order = Warren_V1_UpdateOrder(order) }
-    message.monitor = monitor.wire
-    message.failureAction = Warren_V1_UpdateFailureAction(failureAction)
-    message.maxFailureRatio = maxFailureRatio
-    (message.strategy, message.canaryWeights) = (strategy.wire, strategy.weights)
-    if let keep = strategy.keep { message.keep = keep }
-    message.restore(unknown)
-    return message
   }
 }

@@ -16,7 +16,7 @@ extension RawRepresentable where RawValue == UInt8 {
   ///   - field: the field's path for the message, as in api/proto: `TaskSpec.network`.
   /// - Throws: `invalidArgument` for a number this version does not know. Guessing would change what was asked for, and would overwrite
   ///   the newer value when the object is stored again.
-  init(wire: some SwiftProtobuf.Enum, default fallback: Self?, field: String) throws(WarrenError) {
+  init(wire: some SwiftProtobuf.Enum, default fallback: Self? = nil, field: String) throws(WarrenError) {
     let number = wire.rawValue
     if number == 0 {
       guard let fallback else { throw WarrenError(.invalidArgument, "\(field) is not given; it has no default; set it") }
