@@ -67,10 +67,7 @@ package struct ClusterJoin: Sendable {
     _ addresses: [String], token: String, node: ClusterNode, version: String, apiVersions: ClosedRange<UInt32> = APIVersion.spoken,
     key: P256.Signing.PrivateKey = P256.Signing.PrivateKey(), patience: Duration = ManagerTLS.usualPatience, now: @escaping @Sendable () -> Timestamp
   ) throws(WarrenError) {
-    if addresses.isEmpty { throw WarrenError(.invalidArgument, "no manager is named; give the address of at least one") }
-    var parsed: [HostPort] = []
-    for address in addresses { parsed.append(try HostPort(manager: address)) }
-    self.addresses = parsed
+    self.addresses = try ManagerReach(addresses).addresses
     self.token = try JoinSecret(token)
     self.node = node
     self.version = version

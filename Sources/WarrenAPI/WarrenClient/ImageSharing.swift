@@ -12,20 +12,15 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
   package func loadFromPeer(_ reference: String, on node: NodeID) async throws -> Bool {
     let hasBegun = NIOLockedValueBox(false)
     do {
-      try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask {
-          try await self.shareImage(.with { ($0.reference, $0.nodeID) = (reference, node.rawValue) }) { response in
-            for try await _ in response.messages { hasBegun.withLockedValue { $0 = true } }
-          }
+      try await withCancellation {
+        // The timeout: 5 s for the transfer to begin, then an hour for it to finish.
+        try await Task.sleep(for: .seconds(5))
+        if hasBegun.withLockedValue({ $0 }) { try await Task.sleep(for: .seconds(3600)) }
+        return CancellationError()
+      } _: {
+        try await self.shareImage(.with { ($0.reference, $0.nodeID) = (reference, node.rawValue) }) { response in
+          for try await _ in response.messages { hasBegun.withLockedValue { $0 = true } }
         }
-        group.addTask {
-          // The timeout: 5 s for the transfer to begin, then an hour for it to finish.
-          try await Task.sleep(for: .seconds(5))
-          if hasBegun.withLockedValue({ $0 }) { try await Task.sleep(for: .seconds(3600)) }
-          throw CancellationError()
-        }
-        defer { group.cancelAll() }
-        try await group.next()
       }
     } catch {
       try Task.checkCancellation()

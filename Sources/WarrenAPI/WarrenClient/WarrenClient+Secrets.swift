@@ -6,7 +6,7 @@ extension WarrenClient {
   /// Makes a call that managers below `level` do not implement. If one of those answers, the error names all of them.
   package func call<Result: Sendable>(needing level: FeatureLevel, _ body: (Stub) async throws -> Result) async throws -> Result {
     do { return try await call(body) } catch let error as WarrenError where error.code == .unimplemented {
-      try level.require(ofManagersAmong: try await allNodes(.defaults).map(ClusterNode.init(wire:)))
+      try await require(level, .defaults)
       throw error
     }
   }

@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 package import GRPCCore
 package import WarrenProto
 
@@ -20,5 +20,16 @@ extension WarrenClient {
     request.action = action
     request.requestID = RequestRecord.ID.random().rawValue
     return try await call { [request] in try await $0.changeRollout(request, options: options) }
+  }
+
+  package func scaleService(
+    _ service: String, to replicas: UInt32
+  ) async throws -> (service: ClusterService, previousReplicas: Int) {
+    var request = Warren_V1_UpdateServiceRequest()
+    request.id = service
+    request.replicas = replicas
+    request.requestID = RequestRecord.ID.random().rawValue
+    let response = try await call { [request] in try await $0.updateService(request) }
+    return (try ClusterService(wire: response.service), Int(response.previousReplicas))
   }
 }

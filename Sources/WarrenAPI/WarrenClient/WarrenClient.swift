@@ -48,12 +48,6 @@ package struct WarrenClient: Sendable {
     }
   }
 
-  private init(stub: Stub, way: Way, patience: Duration) {
-    self.stub = stub
-    self.way = way
-    self.patience = patience
-  }
-
   /// Connects to the first of these managers that can be reached, over TLS, and to another when that one is lost.
   package static func connected<Result: Sendable>(
     to managers: ManagerReach, tls: ManagerTLS, patience: Duration = .seconds(2), mayBeStale: Bool = false,
