@@ -106,8 +106,8 @@ import Testing
 
   @Test func `A time may be a moment or an age`() throws {
     let now = try #require(try? TimeText.parse("2026-03-01T09:00:00Z"))
-    #expect(TimeText.rfc3339(try TimeText.parse("10m", now: now)) == "2026-03-01T08:50:00Z")
-    #expect(TimeText.rfc3339(try TimeText.parse("2026-03-01T10:00:00.5+01:00")) == "2026-03-01T09:00:00.500Z")
+    #expect(try TimeText.parse("10m", now: now).rfc3339 == "2026-03-01T08:50:00Z")
+    #expect(try TimeText.parse("2026-03-01T10:00:00.5+01:00").rfc3339 == "2026-03-01T09:00:00.500Z")
     #expect(throws: ValueError.self) { try TimeText.parse("yesterday") }
   }
 }

@@ -24,7 +24,7 @@ struct AlertList: AsyncParsableCommand {
       [
         alert.name, "\(alert.format)", alert.redactedURL,
         alert.format == .heartbeat ? "-" : DurationText.format(Duration(wire: alert.after)),
-        alert.stack.isEmpty ? "-" : alert.stack, alert.hasFailure ? alert.failure.reason : "-",
+        alert.stack.orDash, alert.hasFailure ? alert.failure.reason : "-",
       ]
     }
   }
@@ -33,9 +33,7 @@ struct AlertList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.poll {
         let alerts = try await client.allAlerts(options.callOptions)
-        return try Output.render(
-          alerts, rows: alerts.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
+        return try format.render(alerts, rows: alerts.map(Row.init))
       }
     }
   }

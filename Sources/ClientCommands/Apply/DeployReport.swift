@@ -17,7 +17,7 @@ struct DeployReport {
   var notesRollouts = false
 
   static func printChanges(_ changes: [String]) {
-    for change in changes { Terminal.line(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
+    for change in changes { Terminal.safeLine("✓ \(change.capitalizedFirst)") }
   }
 
   /// A service whose tasks are replaced gets its line when that is over.

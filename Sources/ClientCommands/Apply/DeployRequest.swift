@@ -43,7 +43,7 @@ struct DeployRequest {
   }
 
   static func print(_ findings: some Sequence<DocumentError>, as prefix: String) {
-    for finding in Set(findings).sorted() { Terminal.note(TextTable.singleLine(prefix + finding.description)) }
+    for finding in Set(findings).sorted() { Terminal.safeNote(prefix + finding.description) }
   }
 
   /// - Parameters:

@@ -23,7 +23,7 @@ struct Deployment {
     _ request: DeployRequest, waits: Bool, _ options: GlobalOptions, _ format: OutputOptions
   ) async throws {
     try request.check()
-    let isText = format.output == .table && !format.quiet
+    let isText = format.isText
     let stack = request.documents.stack
     try await options.withClient { client in
       let deployment = try await Deployment(client, options)
@@ -37,8 +37,7 @@ struct Deployment {
       if stack != nil, format.output != .table {
         try format.print(response, id: "", text: "")
       } else if !isText {
-        let rows = response.services.map(ServiceRow.init)
-        Terminal.write(try Output.render(response.services, rows: rows, format: format.output, quiet: format.quiet))
+        try format.print(response.services, rows: response.services.map(ServiceRow.init))
       }
       if request.isDryRun { return try await deployment.show(plan, isText: isText) }
       var report = DeployReport(client: client, options: options, waits: waits, isText: isText)
@@ -108,7 +107,7 @@ struct Deployment {
       let pruned = plan.findings.filter { $0.kind == .pruned }.map(\.text)
       let dataLines = plan.dataLines + data.filter { $0.severity != .warning }.map(\.text)
       for line in plan.preview.changes + pruned + dataLines + plan.socketLines {
-        Terminal.line(TextTable.singleLine(line))
+        Terminal.safeLine(line)
       }
     }
     Terminal.warnings(plan.serviceWarnings)

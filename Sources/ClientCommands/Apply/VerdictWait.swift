@@ -43,7 +43,7 @@ struct VerdictWait {
     }
     guard let first = verdict.failures.first else { return Terminal.notes(verdict.notes) }
     verdict.failures.flatMap(\.logLines).forEach(Terminal.note)
-    for failure in verdict.failures.dropFirst() { Terminal.note(TextTable.singleLine("error: \(failure.text)")) }
+    for failure in verdict.failures.dropFirst() { Terminal.safeNote("error: \(failure.text)") }
     let wayBack = first.complete || request.watch.wayBack.isEmpty ? "" : ", or go back with '\(request.watch.wayBack)'"
     throw WarrenError(.failedPrecondition, first.text + wayBack)
   }

@@ -22,7 +22,7 @@ struct BackupList: AsyncParsableCommand {
       let method = entry.method == .unspecified ? "" : "\(entry.method)"
       let last = record.hasSucceededAt ? "\(TimeText.age(of: record.succeededAt)) ago" : ""
       let size = record.snapshotID.isEmpty ? "" : ByteCount.text(record.sizeBytes)
-      return [entry.name, entry.nodeID, method, last, size, entry.state].map { $0.isEmpty ? "-" : $0 } + [entry.reason]
+      return [entry.name, entry.nodeID, method, last, size, entry.state].map(\.orDash) + [entry.reason]
     }
   }
 
@@ -38,12 +38,11 @@ struct BackupList: AsyncParsableCommand {
 
   private func render(_ all: [Warren_V1_BackupStatus]) throws -> String {
     guard format.output == .table, !all.isEmpty else {
-      return try Output.render(all, rows: [Row](), format: format.output, quiet: format.quiet)
+      return try format.render(all, rows: [Row]())
     }
     if format.quiet { return all.map { "\($0.destination.name)\n" }.joined() }
-    let isBold = Terminal.Stream.output.takesStyles
     return try all.map { status in
-      let table = try Output.render(status.entries, rows: status.entries.map(Row.init), format: .table, bold: isBold)
+      let table = try format.render(status.entries, rows: status.entries.map(Row.init))
       return SafeText.lines("\(status.destination.name)\n\(status.settings)\n") + table
     }.joined(separator: "\n")
   }

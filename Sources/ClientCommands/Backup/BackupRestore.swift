@@ -79,7 +79,7 @@ struct BackupRestore: AsyncParsableCommand {
     let plan = try await client.startRestore(request, isDryRun: true, options.streamOptions)
     let findings = try [Finding](wire: plan.findings)
     for finding in findings where finding.isChange {
-      Terminal.note(TextTable.singleLine("\(finding.kind == .updated ? "replace" : "create") \(finding.text)"))
+      Terminal.safeNote("\(finding.kind == .updated ? "replace" : "create") \(finding.text)")
     }
     findings.printAboutData()
     if findings.contains(where: { $0.kind == .updated }) {

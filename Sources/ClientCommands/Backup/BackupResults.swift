@@ -47,7 +47,7 @@ struct BackupResults: Sendable {
     let failed = results.filter { !$0.result.error.isEmpty }
     let rows = results.filter { !format.quiet || $0.result.error.isEmpty && !$0.result.snapshotID.isEmpty }.map(
       Row.init)
-    Terminal.write(try Output.render(results, rows: rows, format: format.output, quiet: format.quiet))
+    try format.print(results, rows: rows)
     guard let first = failed.first else { return }
     throw WarrenError(
       .failedPrecondition, "\(failed.count) of \(results.count) \(noun) failed; \(first.name): \(first.result.error)")

@@ -19,8 +19,8 @@ struct BackupSnapshots: AsyncParsableCommand {
     var identifier: String { snapshot.id }
     var cells: [String] {
       let kind = snapshot.kind + (snapshot.incomplete ? " (incomplete)" : "")
-      let time = TimeText.rfc3339(.init(seconds: snapshot.time.seconds))
-      let node = snapshot.nodeID.isEmpty ? "-" : snapshot.nodeID
+      let time = TimeText.wholeSeconds(snapshot.time)
+      let node = snapshot.nodeID.orDash
       return [String(snapshot.id.prefix(8)), time, snapshot.name, kind, node, snapshot.destination, snapshot.clusterID]
     }
   }
@@ -37,8 +37,6 @@ struct BackupSnapshots: AsyncParsableCommand {
         }
       }
     }
-    let isBold = Terminal.Stream.output.takesStyles
-    Terminal.write(
-      try Output.render(all, rows: all.map(Row.init), format: format.output, quiet: format.quiet, bold: isBold))
+    Terminal.write(try format.render(all, rows: all.map(Row.init)))
   }
 }

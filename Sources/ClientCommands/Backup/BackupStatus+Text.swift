@@ -12,7 +12,7 @@ extension Warren_V1_BackupStatus {
     return """
         Repository: \(destination.repository)
         Covers: the cluster's state, and the present and future volumes and relative paths of \(scope)
-        Schedule: \(schedule.expression) (\(zone)), next at \(TimeText.rfc3339(nextRunAt))
+        Schedule: \(schedule.expression) (\(zone)), next at \(nextRunAt.rfc3339)
         Keep: \(destination.keep)
         Max freeze: \(Duration(wire: destination.maxFreeze) / .seconds(1))s
 

@@ -21,13 +21,12 @@ struct CertificateList: AsyncParsableCommand {
     var identifier: String { certificate.id }
 
     var cells: [String] {
-      var next = certificate.nextOrderAt
-      next.nanos = 0
-      return [
+      [
         certificate.names.joined(separator: ","),
         certificate.hasDns ? "dns:\(certificate.dns.provider)" : "\(certificate.source)", certificate.state,
-        certificate.hasExpiresAt ? certificate.expiresAt.rfc3339 : "-", certificate.hasNextOrderAt ? next.rfc3339 : "-",
-        certificate.problem.isEmpty ? "-" : certificate.problem,
+        certificate.hasExpiresAt ? certificate.expiresAt.rfc3339 : "-",
+        certificate.hasNextOrderAt ? TimeText.wholeSeconds(certificate.nextOrderAt) : "-",
+        certificate.problem.orDash,
       ]
     }
   }
@@ -36,9 +35,7 @@ struct CertificateList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.poll {
         let certificates = try await client.allCertificates(options.callOptions)
-        return try Output.render(
-          certificates, rows: certificates.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
+        return try format.render(certificates, rows: certificates.map(Row.init))
       }
     }
   }

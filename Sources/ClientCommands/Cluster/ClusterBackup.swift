@@ -38,14 +38,13 @@ struct ClusterBackup: AsyncParsableCommand {
       target.discard()
       throw error
     }
-    if format.quiet, format.output == .table { return Terminal.line(file) }
     let header = backup.header
     // Without the keys, which are for the file only.
     let shown = Warren_V1_BackupHeader.with {
       ($0.clusterID, $0.madeAt, $0.nodeID, $0.version) = (header.clusterID, header.madeAt, header.nodeID, header.version)
       ($0.index, $0.term, $0.size) = (header.index, header.term, header.size)
     }
-    Terminal.write(try Output.render(shown, text: Self.text(backup, file, size: target.size), format: format.output))
+    try format.print(shown, id: file, text: Self.text(backup, file, size: target.size))
   }
 
   /// - Returns: what has come, without its state.

@@ -15,8 +15,7 @@ struct ClusterInfo: AsyncParsableCommand {
     let info = try await options.withClient { client in
       try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }
     }
-    if format.quiet, format.output == .table { return Terminal.line(info.clusterID) }
-    Terminal.write(try Output.render(info, text: Self.text(info), format: format.output))
+    try format.print(info, id: info.clusterID, text: Self.text(info))
   }
 
   /// Scripts of the Go original read these lines: they stay as they are.

@@ -42,10 +42,8 @@ struct ClusterJoinToken: AsyncParsableCommand {
       let answer = try await client.call { try await $0.generateJoinToken(request, options: options.callOptions) }
       return (answer, answer.managerAddress)
     }
-    if format.quiet, format.output == .table { return Terminal.line(answer.token) }
-    Terminal.write(
-      try Output.render(answer, text: Self.text(answer.token, role, life: ttl ?? .seconds(86_400), address: address), format: format.output))
-    if format.output == .table, Terminal.Stream.output.isTerminal {
+    try format.print(answer, id: answer.token, text: Self.text(answer.token, role, life: ttl ?? .seconds(86_400), address: address))
+    if format.isText, Terminal.Stream.output.isTerminal {
       Terminal.note("Add --detach to leave the node to systemd. Where the manager's name does not resolve, write its IP address.")
     }
   }

@@ -20,7 +20,7 @@ struct ComposeKill: AsyncParsableCommand {
       let names = Set(alive.map(\.task.serviceName)).sorted()
       if names.isEmpty { return Terminal.notes(["no container to kill"]) }
       try await ServiceControlCall(client: client, options: project.options).kill(names, signal: signal)
-      Terminal.note(TextTable.singleLine("✓ Sent \(signal) to \(names.joined(separator: ", "))"))
+      Terminal.safeNote("✓ Sent \(signal) to \(names.joined(separator: ", "))")
     }
   }
 }

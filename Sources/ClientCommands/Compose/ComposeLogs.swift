@@ -60,7 +60,7 @@ struct ComposeLogs: AsyncParsableCommand {
       guard follow else { return try await logs.print() }
       try await logs.follow {
         try await ProjectWatch(project: project, services: deployed, client: client).run { _ in
-          end.map { Timestamp(wire: TimeText.now()) < $0 } ?? true
+          end.map { Timestamp.now < $0 } ?? true
         }
       }
     }

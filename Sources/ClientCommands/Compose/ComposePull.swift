@@ -33,7 +33,7 @@ struct ComposePull: AsyncParsableCommand {
         guard pulls(service, images), seen.insert(service.image).inserted else { continue }
         do { try await images.pull(service.image, isQuiet: quiet) } catch {
           let isIgnored = ignorePullFailures || images.builder(of: service) != nil
-          Terminal.note(TextTable.singleLine("\(isIgnored ? "warning" : "error"): \(service.spec.name): \(error)"))
+          Terminal.safeNote("\(isIgnored ? "warning" : "error"): \(service.spec.name): \(error)")
           if !isIgnored { hasFailed = true }
         }
       }

@@ -67,7 +67,7 @@ struct ContextExport: AsyncParsableCommand {
       Cluster: \(context.cluster)
       Managers: \(context.addresses.joined(separator: ", "))
       Certificate: \(context.serial)
-      Expires: \(TimeText.rfc3339(context.expiresAt.wire))
+      Expires: \(context.expiresAt.wire.rfc3339)
 
     Who has this file is an administrator of the cluster. On the other machine:
         warren context import NAME \(file)

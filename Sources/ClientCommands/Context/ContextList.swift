@@ -24,7 +24,7 @@ struct ContextList: AsyncParsableCommand {
         rows.append(ContextRow(name, isCurrent: isCurrent, problem: error))
       }
     }
-    return try Output.render(rows.map(\.payload), rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+    return try format.render(rows.map(\.payload), rows: rows)
   }
 }
 
@@ -37,7 +37,7 @@ struct ContextRow: ListDisplayable {
   let payload: Google_Protobuf_Struct
 
   init(_ name: String, isCurrent: Bool, _ context: AdminContext) {
-    let expiry = TimeText.rfc3339(context.expiresAt.wire)
+    let expiry = context.expiresAt.wire.rfc3339
     identifier = name
     cells = [name, isCurrent ? "yes" : "no", context.cluster.rawValue, context.addresses.joined(separator: ","), expiry, context.serial]
     payload = [

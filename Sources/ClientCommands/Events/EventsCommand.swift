@@ -61,6 +61,6 @@ struct EventsCommand: AsyncParsableCommand {
     let place = event.nodeID.isEmpty ? "" : " on \(event.nodeID)"
     let name = event.name.isEmpty ? event.id : "\(event.name) (\(event.id))"
     let message = event.message.isEmpty ? "" : ": \(event.message)"
-    return TextTable.singleLine("\(TimeText.rfc3339(event.at)) \(kind) \(name) \(event.action)\(place)\(message)") + "\n"
+    return TextTable.singleLine("\(event.at.rfc3339) \(kind) \(name) \(event.action)\(place)\(message)") + "\n"
   }
 }

@@ -16,8 +16,7 @@ struct ImageList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.poll {
         let images = try await client.call { try await $0.listImages(.with { $0.nodeID = place.node ?? "" }, options: options.callOptions) }.images
-        return try Output.render(
-          images, rows: images.map(ImageRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(images, rows: images.map(ImageRow.init))
       }
     }
   }

@@ -24,17 +24,16 @@ struct ImageLoad: AsyncParsableCommand {
       throw WarrenError(.invalidArgument, "standard input can be read once only; name an archive to load it on several nodes")
     }
     var images: [Warren_V1_Image] = []
-    let isTable = format.output == .table && !format.quiet
     for (number, node) in (node.isEmpty ? [""] : node).enumerated() {
       if number > 0, !archive.rewind() {
         throw WarrenError(.invalidArgument, "\(file) can be read once only; name an archive to load it on several nodes")
       }
       let loaded = try await options.withClient { try await $0.loadImages(archive, on: node, options.streamOptions) }
       images += loaded
-      if isTable { for image in loaded { Terminal.line("✓ Image loaded\(node.isEmpty ? "" : " on \(node)"): \(image.reference)") } }
+      if format.isText { for image in loaded { Terminal.line("✓ Image loaded\(node.isEmpty ? "" : " on \(node)"): \(image.reference)") } }
     }
-    if isTable { return }
-    Terminal.write(try Output.render(images, rows: images.map(ImageRow.init), format: format.output, quiet: format.quiet))
+    if format.isText { return }
+    try format.print(images, rows: images.map(ImageRow.init))
   }
 }
 

@@ -25,8 +25,7 @@ struct ImagePull: AsyncParsableCommand {
       }
     }
     guard let pulled else { throw WarrenError(.internalError, "the pull of \(image) ended without a result; see the daemon's log") }
-    if format.quiet, format.output == .table { return Terminal.line(pulled.reference) }
-    Terminal.write(try Output.render(pulled, text: "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n", format: format.output))
+    try format.print(pulled, id: pulled.reference, text: "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n")
   }
 
   static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws -> Warren_V1_Image? {

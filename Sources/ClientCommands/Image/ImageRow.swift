@@ -12,7 +12,7 @@ struct ImageRow: ListDisplayable {
   var identifier: String { image.reference }
   var cells: [String] {
     [
-      image.reference, image.digest, ByteCount.text(image.sizeBytes), image.nodeID.isEmpty ? "-" : image.nodeID, image.inUse ? "yes" : "no",
+      image.reference, image.digest, ByteCount.text(image.sizeBytes), image.nodeID.orDash, image.inUse ? "yes" : "no",
       TimeText.age(of: image.createdAt),
     ]
   }

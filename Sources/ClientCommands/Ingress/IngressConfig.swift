@@ -16,7 +16,7 @@ struct IngressConfig: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let ingress = try await client.ingress(options.callOptions)
-      if !ingress.hasSettings { ingress.printProblems() }
+      if !ingress.hasSettings { Terminal.warnings(ingress.problems) }
       try format.print(ingress, id: ingress.proxy.id, text: SafeText.lines(ingress.composeFile))
     }
   }

@@ -59,7 +59,7 @@ struct IngressEnable: AsyncParsableCommand {
       if let address, !waiting.detach {
         holder = try await AddressWait(client: client, options: options).run(for: address)
       }
-      if !waiting.detach { try await client.ingress(options.callOptions).printProblems() }
+      if !waiting.detach { Terminal.warnings(try await client.ingress(options.callOptions).problems) }
       try format.print(response, id: response.proxy.id, text: text(response.settings, holder: holder))
     }
   }

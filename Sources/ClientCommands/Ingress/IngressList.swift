@@ -22,8 +22,8 @@ struct IngressList: AsyncParsableCommand {
     var cells: [String] {
       [
         host.name, host.service, host.port == 0 ? "-" : "\(host.port)",
-        host.hasCertificateExpiresAt ? TimeText.rfc3339(host.certificateExpiresAt) : "-",
-        host.problem.isEmpty ? "-" : host.problem,
+        host.hasCertificateExpiresAt ? host.certificateExpiresAt.rfc3339 : "-",
+        host.problem.orDash,
       ]
     }
   }
@@ -41,11 +41,9 @@ struct IngressList: AsyncParsableCommand {
       var shown: [String] = []
       try await watching.poll {
         let ingress = try await client.ingress(options.callOptions)
-        if exchange(&shown, with: ingress.problems) != ingress.problems { ingress.printProblems() }
-        let hosts = try Output.render(
-          ingress.hosts, rows: ingress.hosts.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
-        return format.output == .table && !format.quiet ? hosts + Self.addressLine(ingress) : hosts
+        if exchange(&shown, with: ingress.problems) != ingress.problems { Terminal.warnings(ingress.problems) }
+        let hosts = try format.render(ingress.hosts, rows: ingress.hosts.map(Row.init))
+        return format.isText ? hosts + Self.addressLine(ingress) : hosts
       }
     }
   }

@@ -13,13 +13,7 @@ extension WarrenClient {
     // The deploy has succeeded, also if this call fails.
     guard !names.isEmpty, let hosts = try? await ingress(options).hosts else { return }
     for host in hosts where names.contains(host.service) && !host.problem.isEmpty {
-      Terminal.note(TextTable.singleLine("note: https://\(host.name): \(host.problem)"))
+      Terminal.safeNote("note: https://\(host.name): \(host.problem)")
     }
-  }
-}
-
-extension Warren_V1_GetIngressResponse {
-  func printProblems() {
-    for problem in problems { Terminal.note(TextTable.singleLine("warning: \(problem)")) }
   }
 }

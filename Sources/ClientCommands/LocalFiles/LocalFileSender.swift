@@ -20,7 +20,7 @@ struct LocalFileSender {
         try copy.checkFirstCopy()
         notes = copy.roots.map { "\($0.path.origin.path) would be copied to volume \(copy.volume.name)" }
       }
-      if isText { for note in notes { Terminal.line(TextTable.singleLine(note)) } } else { Terminal.notes(notes) }
+      if isText { for note in notes { Terminal.safeLine(note) } } else { Terminal.notes(notes) }
     }
   }
 
@@ -63,7 +63,7 @@ struct LocalFileSender {
   /// - Returns: the notes to print.
   private func update(_ copy: LocalCopy, isDryRun: Bool) async throws -> [String] {
     for part in copy.parts where part.useLocal && !part.hasContent {
-      Self.warn("\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
+      Terminal.warn("\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
     }
     if copy.roots.isEmpty { return [] }
     // After a failover the local files are the outdated data, not changes to it.
@@ -81,15 +81,13 @@ struct LocalFileSender {
         answer = try await client.syncFiles(sync, contents: contents, to: copy.volume.name, options.streamOptions)
       }
       let messages = SyncMessages(answer, for: copy, files: sync.files, isDryRun: isDryRun)
-      for warning in messages.warnings { Self.warn(warning) }
+      Terminal.warnings(messages.warnings)
       return messages.notes
     } catch let error as WarrenError where error.code != .cancelled {
-      Self.warn(try copy.warning(for: error, isDryRun: isDryRun))
+      Terminal.warn(try copy.warning(for: error, isDryRun: isDryRun))
       return []
     }
   }
-
-  private static func warn(_ text: String) { Terminal.note(TextTable.singleLine("warning: \(text)")) }
 
   /// Creates a volume with a copy of paths on this machine, before its first task can find it empty.
   private func fill(_ copy: LocalCopy) async throws {

@@ -17,6 +17,6 @@ struct NetworkInspect: AsyncParsableCommand {
       ("Name", network.name), ("ID", network.id), ("Internal", network.internal ? "yes" : "no"),
       ("Services", network.services.joined(separator: ", ")),
     ]
-    try format.print(network, id: network.id, text: try Details.text(network, head: head))
+    try format.print(network, id: network.id, head: head)
   }
 }

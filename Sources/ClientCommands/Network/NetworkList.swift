@@ -20,7 +20,7 @@ struct NetworkList: AsyncParsableCommand {
 
     var cells: [String] {
       let services = network.services.count > 5 ? "\(network.services.count) services" : network.services.joined(separator: ",")
-      return [network.name, network.internal ? "yes" : "no", services.isEmpty ? "-" : services, network.id, TimeText.age(of: network.meta.createdAt)]
+      return [network.name, network.internal ? "yes" : "no", services.orDash, network.id, TimeText.age(of: network.meta.createdAt)]
     }
   }
 
@@ -28,8 +28,7 @@ struct NetworkList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.network, .service]) {
         let networks = try await client.allNetworks(options.callOptions)
-        return try Output.render(
-          networks, rows: networks.map(Row.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(networks, rows: networks.map(Row.init))
       }
     }
   }

@@ -26,7 +26,7 @@ struct NetworkPeers: AsyncParsableCommand {
     var cells: [String] {
       let tenths = Duration(wire: peer.roundTrip).nanoseconds / 100_000
       return [
-        peer.nodeID, peer.peerID, "\(peer.path)", !peer.relayID.isEmpty ? "via \(peer.relayID)" : peer.endpoint.isEmpty ? "-" : peer.endpoint,
+        peer.nodeID, peer.peerID, "\(peer.path)", !peer.relayID.isEmpty ? "via \(peer.relayID)" : peer.endpoint.orDash,
         peer.hasLastHandshake ? "\(TimeText.age(of: peer.lastHandshake)) ago" : "never", peer.hasRoundTrip ? "\(tenths / 10).\(tenths % 10)ms" : "-",
         "\(peer.mtu)",
       ]
@@ -40,9 +40,8 @@ struct NetworkPeers: AsyncParsableCommand {
         let answer = try await client.call(needing: .networks) {
           try await $0.listPeers(.with { $0.nodeID = node ?? "" }, options: options.callOptions)
         }
-        for note in answer.notes where noted.insert(note).inserted { Terminal.note(TextTable.singleLine("warning: \(note)")) }
-        return try Output.render(
-          answer.peers, rows: answer.peers.map(Row.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        for note in answer.notes where noted.insert(note).inserted { Terminal.warn(note) }
+        return try format.render(answer.peers, rows: answer.peers.map(Row.init))
       }
     }
   }

@@ -18,8 +18,7 @@ struct NodeActivate: AsyncParsableCommand {
       request.id = id
       request.availability = .active
       let node = try await client.call { [request] in try await $0.updateNode(request, options: options.callOptions) }.node
-      if format.quiet, format.output == .table { return Terminal.line(node.id) }
-      Terminal.write(try Output.render(node, text: "✓ Node is active: \(node.id)\n", format: format.output))
+      try format.print(node, id: node.id, text: "✓ Node is active: \(node.id)\n")
     }
   }
 }

@@ -26,9 +26,8 @@ struct NodeDemote: AsyncParsableCommand {
       let answer = try await client.call { try await $0.changeNodeRole(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }
       let isDone = waiting.detach ? false : try await MembershipWait(client: client).isWorker(id)
-      if format.quiet, format.output == .table { return Terminal.line(id) }
       let text = isDone ? "✓ Node is a worker: \(id)\n" : "✓ Node becomes a worker: \(id); its own daemon says when it is one\n"
-      Terminal.write(try Output.render(answer.node, text: text, format: format.output))
+      try format.print(answer.node, id: id, text: text)
     }
   }
 }

@@ -63,8 +63,7 @@ struct NodeDrain: AsyncParsableCommand {
   private func printMoves(_ findings: [Finding]) {
     for finding in findings {
       if finding.kind == .moved, let node = finding.node {
-        let isText = format.output == .table && !format.quiet
-        Terminal.write("✓ Volume moved to \(node): \(finding.object.name)\n", to: isText ? .output : .error)
+        Terminal.write("✓ Volume moved to \(node): \(finding.object.name)\n", to: format.isText ? .output : .error)
       } else if finding.kind != .kept {
         finding.printNote()
       }
@@ -98,7 +97,7 @@ struct NodeDrain: AsyncParsableCommand {
       Terminal.note("note: \(task.displayName) stays and keeps running, because \(task.pinnedData) is on \(node)")
     }
     for volume in try await client.volumesIfAny(options.callOptions) where volume.nodeID == node {
-      Terminal.note(TextTable.singleLine("note: " + (reasons[volume.name] ?? "volume \(volume.name) stays; --move-volumes moves it")))
+      Terminal.safeNote("note: " + (reasons[volume.name] ?? "volume \(volume.name) stays; --move-volumes moves it"))
     }
   }
 

@@ -18,10 +18,8 @@ struct NodeInspect: AsyncParsableCommand {
       request.id = id
       return try await client.call { try await $0.getNode(request, options: options.callOptions) }.node
     }
-    if format.quiet, format.output == .table { return Terminal.line(node.id) }
     let row = NodeRow(node: node).cells
-    let text = try Details.text(
-      node, head: [("ID", node.id), ("Role", row[1]), ("Status", row[2]), ("CPU", row[3]), ("Memory", row[4]), ("Message", node.explanation)])
-    Terminal.write(try Output.render(node, text: text, format: format.output))
+    let head = [("ID", node.id), ("Role", row[1]), ("Status", row[2]), ("CPU", row[3]), ("Memory", row[4]), ("Message", node.explanation)]
+    try format.print(node, id: node.id, head: head)
   }
 }

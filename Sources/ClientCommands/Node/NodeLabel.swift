@@ -27,9 +27,8 @@ struct NodeLabel: AsyncParsableCommand {
       request.labels = Dictionary(labels.map { ($0.key, $0.value) }) { $1 }
       request.removedLabels = remove
       let node = try await client.call { [request] in try await $0.updateNode(request, options: options.callOptions) }.node
-      if format.quiet, format.output == .table { return Terminal.line(node.id) }
       let lines = node.labels.sorted { $0.key < $1.key }.map { "  \($0.key)=\($0.value)\n" }.joined()
-      Terminal.write(try Output.render(node, text: "✓ Node labelled: \(node.id)\n\(lines)", format: format.output))
+      try format.print(node, id: node.id, text: "✓ Node labelled: \(node.id)\n\(lines)")
     }
   }
 }

@@ -14,8 +14,7 @@ struct NodeList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.node]) {
         let nodes = try await client.allNodes(options.callOptions)
-        return try Output.render(
-          nodes, rows: nodes.map(NodeRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(nodes, rows: nodes.map(NodeRow.init))
       }
     }
   }

@@ -29,9 +29,8 @@ struct NodePromote: AsyncParsableCommand {
           "node \(id) is to be a manager, and does not vote yet; it goes on by itself; look at its log there and at 'warren cluster info', or take it "
             + "back: warren node demote \(id)")
       }
-      if format.quiet, format.output == .table { return Terminal.line(id) }
       let text = waiting.detach ? "✓ Node becomes a manager: \(id)\n" : "✓ Node is a manager: \(id)\n"
-      Terminal.write(try Output.render(answer.node, text: text, format: format.output))
+      try format.print(answer.node, id: id, text: text)
     }
   }
 }

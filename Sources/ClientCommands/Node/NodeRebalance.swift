@@ -31,9 +31,8 @@ struct NodeRebalance: AsyncParsableCommand {
       if lines.isEmpty, response.services.isEmpty { lines = ["No task that may move has a better node.\n"] }
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }
-      let isText = format.output == .table && !format.quiet
       try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options).wait {
-        if isText, !$0.service.control.stopped { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
+        if format.isText, !$0.service.control.stopped { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
       }
     }
   }

@@ -29,10 +29,9 @@ struct NodeRemove: AsyncParsableCommand {
       for note in answer.notes { Terminal.note("Note: \(note)") }
       var isDone = !answer.underWay
       if !isDone { isDone = try await MembershipWait(client: client).isGone(id) }
-      if format.quiet, format.output == .table { return Terminal.line(id) }
       let text = isDone ? "✓ Node removed: \(id)\n" : "✓ Node is leaving: \(id); its own daemon says when it is out\n"
       let result: Google_Protobuf_Struct = ["id": .init(stringValue: id), "removed": .init(boolValue: isDone)]
-      Terminal.write(try Output.render(result, text: text, format: format.output))
+      try format.print(result, id: id, text: text)
     }
   }
 }

@@ -15,7 +15,7 @@ struct NodeRow: ListDisplayable {
     let runtime = node.description_p.runtimeVersion
     return [
       node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus), ByteCount.text(resources.memoryBytes),
-      node.availability == .drain ? "drain" : "active", runtime.isEmpty ? "-" : runtime, node.explanation,
+      node.availability == .drain ? "drain" : "active", runtime.orDash, node.explanation,
     ]
   }
 }

@@ -39,9 +39,7 @@ struct OperationList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.poll {
         let operations = try await client.allOperations(options.callOptions)
-        return try Output.render(
-          operations, rows: try operations.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
+        return try format.render(operations, rows: try operations.map(Row.init))
       }
     }
   }

@@ -116,7 +116,7 @@ extension ClusterOperation {
     for finding in findings {
       if finding.kind == .deleted, finding.object.kind != .volume {
         let noun = "\(finding.object.kind)".capitalizedFirst
-        if isText { Terminal.line(TextTable.singleLine("✓ \(noun) deleted: \(finding.object.name)")) }
+        if isText { Terminal.safeLine("✓ \(noun) deleted: \(finding.object.name)") }
       } else {
         finding.printNote()
       }
@@ -129,7 +129,7 @@ extension Finding {
 
   func printNote() {
     let place = position.isEmpty ? "" : "\(position): "
-    Terminal.note(TextTable.singleLine("\(severity == .warning ? "warning" : "note"): \(place)\(text)"))
+    Terminal.safeNote("\(severity == .warning ? "warning" : "note"): \(place)\(text)")
   }
 }
 

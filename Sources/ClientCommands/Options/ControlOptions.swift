@@ -16,10 +16,7 @@ struct ControlOptions: ParsableArguments {
       let call = ServiceControlCall(client: client, options: options, waits: !waiting.detach)
       let ids = Set(try await call.run(action, on: names, grace: grace).map(\.id))
       let services = try await client.allServices(options.callOptions).filter { ids.contains($0.id) }
-      guard format.output == .table, !format.quiet else {
-        let rows = services.map(ServiceRow.init)
-        return Terminal.write(try Output.render(services, rows: rows, format: format.output, quiet: format.quiet))
-      }
+      guard format.isText else { return try format.print(services, rows: services.map(ServiceRow.init)) }
       for name in services.map(\.spec.name).sorted() {
         Terminal.line(waiting.detach ? "\(name) is being \(result)" : "✓ Service \(result): \(name)")
       }

@@ -24,7 +24,7 @@ extension WarrenError {
   /// Shells report a death by SIGTERM as 143.
   func exiting(for signal: UnixSignal) -> any Error {
     guard signal == .sigterm else { return self }
-    Terminal.note(TextTable.singleLine("error: \(message)"))
+    Terminal.safeNote("error: \(message)")
     return ExitCode(143)
   }
 }

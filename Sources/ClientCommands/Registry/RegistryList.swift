@@ -24,9 +24,7 @@ struct RegistryList: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.registry]) {
         let logins = try await client.allSecrets(.registry, options.callOptions)
-        return try Output.render(
-          logins, rows: logins.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
+        return try format.render(logins, rows: logins.map(Row.init))
       }
     }
   }

@@ -31,6 +31,6 @@ struct SecretInspect<Noun: SecretNoun>: AsyncParsableCommand {
       ("Size", Noun.kind == .config ? ByteCount.text(Int64(answer.data.count)) : ""),
       ("Services", secret.services.joined(separator: ", ")),
     ]
-    try format.print(secret, id: secret.id, text: try Details.text(secret, head: head))
+    try format.print(secret, id: secret.id, head: head)
   }
 }

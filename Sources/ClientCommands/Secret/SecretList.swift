@@ -24,7 +24,7 @@ struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
 
     var cells: [String] {
       [
-        secret.name, "\(secret.version)", secret.services.isEmpty ? "-" : secret.services.joined(separator: ","),
+        secret.name, "\(secret.version)", secret.services.joined(separator: ",").orDash,
         secret.noOffline ? "no" : "yes", secret.id, TimeText.age(of: secret.versionCreatedAt),
       ]
     }
@@ -34,9 +34,7 @@ struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [Noun.kind.eventKind, .service]) {
         let secrets = try await client.allSecrets(Noun.kind, options.callOptions)
-        return try Output.render(
-          secrets, rows: secrets.map(Row.init), format: format.output, quiet: format.quiet,
-          bold: Terminal.Stream.output.takesStyles)
+        return try format.render(secrets, rows: secrets.map(Row.init))
       }
     }
   }

@@ -44,14 +44,13 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
       let answer = try await client.call(needing: .secrets) { try await $0.updateSecret(request, options: options.callOptions) }
       let secret = answer.secret
       try format.print(secret, id: secret.id, text: "✓ \(Noun.title) updated: \(secret.name)\n  Version: \(secret.version)\n")
-      let isText = format.output == .table && !format.quiet
       let rollouts = answer.services.map { ApplyResult(service: $0) }
       if waiting.detach {
-        for rollout in rollouts where isText { Terminal.line(rollout.line(isOver: false)) }
+        for rollout in rollouts where format.isText { Terminal.line(rollout.line(isOver: false)) }
         return
       }
       try await VerdictWait(rolling: rollouts, client, options).wait { result in
-        if isText { Terminal.line(result.line(isOver: true)) }
+        if format.isText { Terminal.line(result.line(isOver: true)) }
       }
     }
   }

@@ -22,7 +22,7 @@ struct LogPrinter: Sendable {
   func line(_ entry: Warren_V1_LogEntry) throws -> [UInt8] {
     guard format == .table else { return Array(try Output.renderItem(entry, text: "", format: format).utf8) }
     let task = entry.slot > 0 ? "\(entry.serviceName).\(entry.slot)" : "\(entry.serviceName).\(entry.nodeID)"
-    let start = (prefix ? "\(task) | " : "") + (timestamps ? "\(TimeText.rfc3339(entry.at)) " : "")
+    let start = (prefix ? "\(task) | " : "") + (timestamps ? "\(entry.at.rfc3339) " : "")
     return Array(start.utf8) + Array(entry.line) + [UInt8(ascii: "\n")]
   }
 }

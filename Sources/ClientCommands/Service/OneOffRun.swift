@@ -92,11 +92,11 @@ struct OneOffRun {
   private func printNotes(about task: Warren_V1_Task, _ request: Warren_V1_StartRunRequest) {
     // Users of Compose expect new anonymous volumes.
     if declared == nil, !task.volumeNote.isEmpty {
-      Terminal.note(TextTable.singleLine("note: \(task.displayName) \(task.volumeNote)"))
+      Terminal.safeNote("note: \(task.displayName) \(task.volumeNote)")
     }
     let isElsewhere = task.nodeID != request.localNodeID
     for mount in request.overrides.mounts where mount.kind == .bind && isElsewhere {
-      Terminal.note(TextTable.singleLine("warning: \(mount.source) is that of node \(task.nodeID), where the run is"))
+      Terminal.warn("\(mount.source) is that of node \(task.nodeID), where the run is")
     }
     for port in task.spec.ports where isElsewhere || !request.ports.contains(port) && !servicePorts {
       Terminal.note("note: \(PortText.format(port)) is published on node \(task.nodeID)")
@@ -124,11 +124,11 @@ extension Warren_V1_Task {
       let message = "\(displayName) could not start; \(reason)"
       // As a shell does. The words are those of runc and crun.
       guard reason.contains(/exec: "|executable file/) else { throw WarrenError(.failedPrecondition, message) }
-      Terminal.note(TextTable.singleLine("error: \(message)"))
+      Terminal.safeNote("error: \(message)")
       return reason.contains(/not found|no such file/) ? 127 : 126
     }
     if status.state == .complete || status.state == .failed && cause == .exited { return seen }
-    Terminal.note(TextTable.singleLine("error: \(displayName) did not finish; \(reason)"))
+    Terminal.safeNote("error: \(displayName) did not finish; \(reason)")
     return seen == 0 ? 1 : seen
   }
 }

@@ -41,7 +41,7 @@ struct RunWatch {
     while try TaskStatus(wire: task.status).state < goal {
       let isSlow = .now - start > .seconds(2)
       if isSlow, told.insert(task.status.message).inserted {
-        Terminal.note(TextTable.singleLine("\(task.displayName): \(task.status.words)"))
+        Terminal.safeNote("\(task.displayName): \(task.status.words)")
       }
       try await Task.sleep(for: .milliseconds(isSlow ? 250 : 25))
       let request = Warren_V1_GetTaskRequest.with { $0.id = first.id }

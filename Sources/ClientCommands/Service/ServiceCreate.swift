@@ -57,12 +57,8 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       let service = answer.service
       let findings = try [Finding](wire: answer.findings)
       findings.printAboutData()
-      if format.quiet, format.output == .table {
-        Terminal.line(service.id)
-      } else {
-        Terminal.write(
-          try Output.render(service, text: Self.text(service) + service.assignedPortLines.map { $0 + "\n" }.joined(), format: format.output))
-      }
+      let ports = service.assignedPortLines.map { $0 + "\n" }.joined()
+      try format.print(service, id: service.id, text: Self.text(service) + ports)
       guard !waiting.detach else { return }
       try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
         .wait(for: ServiceProgress(name: spec.name, goal: .running(replicas: spec.mode.replicas)))

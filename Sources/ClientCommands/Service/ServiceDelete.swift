@@ -43,8 +43,7 @@ struct ServiceDelete: AsyncParsableCommand {
   private func delete(_ service: Warren_V1_Service, _ client: WarrenClient) async throws {
     let answer = try await client.delete(service, options.callOptions)
     if !waiting.detach { try await client.waitUntilGone(service, options) }
-    if format.quiet, format.output == .table { return Terminal.line(service.id) }
-    Terminal.write(try Output.render(answer, text: "✓ Service deleted: \(service.spec.name)\n", format: format.output))
+    try format.print(answer, id: service.id, text: "✓ Service deleted: \(service.spec.name)\n")
   }
 }
 

@@ -22,7 +22,7 @@ struct ServiceHistory: AsyncParsableCommand {
   private func render(_ service: Warren_V1_Service) throws -> String {
     let revisions = service.history
     let rows = revisions.map { RevisionRow(revision: $0, standing: standing(of: $0, service)) }
-    return try Output.render(revisions, rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+    return try format.render(revisions, rows: rows)
   }
 
   private func standing(of revision: Warren_V1_ServiceRevision, _ service: Warren_V1_Service) -> String {
@@ -40,6 +40,6 @@ struct RevisionRow: ListDisplayable {
 
   var identifier: String { "\(revision.number)" }
   var cells: [String] {
-    ["\(revision.number)", standing.isEmpty ? "-" : standing, revision.task.container.image, TimeText.age(of: revision.madeAt)]
+    ["\(revision.number)", standing.orDash, revision.task.container.image, TimeText.age(of: revision.madeAt)]
   }
 }

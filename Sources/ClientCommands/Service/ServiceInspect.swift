@@ -18,13 +18,10 @@ struct ServiceInspect: AsyncParsableCommand {
       request.id = name
       return try await client.call { try await $0.getService(request, options: options.callOptions) }
     }
-    if format.quiet, format.output == .table { return Terminal.line(answer.service.id) }
-    let text = try Details.text(
-      answer.service,
-      head: [
-        ("Name", answer.service.spec.name), ("ID", answer.service.id), ("Replicas", "\(answer.tally.running)/\(answer.tally.desired)"),
-        ("Virtual IP", answer.service.virtualIp), ("Waits", answer.service.waitingWords),
-      ])
-    Terminal.write(try Output.render(answer.service, text: text, format: format.output))
+    let head = [
+      ("Name", answer.service.spec.name), ("ID", answer.service.id), ("Replicas", "\(answer.tally.running)/\(answer.tally.desired)"),
+      ("Virtual IP", answer.service.virtualIp), ("Waits", answer.service.waitingWords),
+    ]
+    try format.print(answer.service, id: answer.service.id, head: head)
   }
 }

@@ -15,7 +15,7 @@ struct ServiceKill: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await ServiceControlCall(client: client, options: options).kill(names, signal: signal)
-      Terminal.line(TextTable.singleLine("✓ Sent \(signal) to \(names.joined(separator: ", "))"))
+      Terminal.safeLine("✓ Sent \(signal) to \(names.joined(separator: ", "))")
     }
   }
 }

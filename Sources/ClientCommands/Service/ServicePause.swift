@@ -14,8 +14,7 @@ struct ServicePause: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let service = try await client.changeRollout(name, .pause(true), options.callOptions).service
-      if format.quiet, format.output == .table { return Terminal.line(service.id) }
-      Terminal.write(try Output.render(service, text: "✓ Rollout paused: \(service.spec.name)\n", format: format.output))
+      try format.print(service, id: service.id, text: "✓ Rollout paused: \(service.spec.name)\n")
     }
   }
 }

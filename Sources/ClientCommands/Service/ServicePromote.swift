@@ -19,9 +19,8 @@ struct ServicePromote: AsyncParsableCommand {
     try await options.withClient { client in
       var service = try await client.changeRollout(name, .promote(true), options.callOptions).service
       if !waiting.detach { service = try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service) }
-      if format.quiet, format.output == .table { return Terminal.line(service.id) }
       let text = "✓ Rollout \(waiting.detach ? "promoted" : service.rollout.progressWord): \(service.spec.name)\n" + service.whatNext
-      Terminal.write(try Output.render(service, text: text, format: format.output))
+      try format.print(service, id: service.id, text: text)
     }
   }
 }

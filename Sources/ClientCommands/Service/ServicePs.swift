@@ -18,9 +18,8 @@ struct ServicePs: AsyncParsableCommand {
       try await watching.show(client, kinds: [.task, .node]) {
         let tasks = try await client.allTasks(service: name, currentOnly: !all, options.callOptions)
         let nodes = try await client.allNodes(options.callOptions)
-        let text = try Output.render(
-          tasks, rows: TaskRow.rows(tasks, nodes: nodes), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
-        guard format.output == .table, !format.quiet else { return text }
+        let text = try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
+        guard format.isText else { return text }
         let service = try await client.call { try await $0.getService(.with { $0.id = name }, options: options.callOptions) }.service
         if service.waitingFor.isEmpty { return text + (service.nextRunWords.map { "\(name): \($0)\n" } ?? "") }
         let head = tasks.isEmpty ? "No tasks yet: " : text + "The update of "

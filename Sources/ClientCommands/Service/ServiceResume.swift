@@ -16,9 +16,8 @@ struct ServiceResume: AsyncParsableCommand {
     try await options.withClient { client in
       var service = try await client.changeRollout(name, .resume(true), options.callOptions).service
       if !waiting.detach { service = try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service) }
-      if format.quiet, format.output == .table { return Terminal.line(service.id) }
       let text = "✓ Rollout \(waiting.detach ? "resumed" : service.rollout.progressWord): \(service.spec.name)\n" + service.whatNext
-      Terminal.write(try Output.render(service, text: text, format: format.output))
+      try format.print(service, id: service.id, text: text)
     }
   }
 }

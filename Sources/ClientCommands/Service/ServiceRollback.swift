@@ -34,10 +34,9 @@ struct ServiceRollback: AsyncParsableCommand {
         try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
         try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
       }
-      if format.quiet, format.output == .table { return Terminal.line(service.id) }
       let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"
       let text = "\(head)\n  Revision: \(old.revision) → \(service.revision)\n  Image: \(service.spec.task.container.image)\n"
-      Terminal.write(try Output.render(service, text: text, format: format.output))
+      try format.print(service, id: service.id, text: text)
     }
   }
 
@@ -47,10 +46,9 @@ struct ServiceRollback: AsyncParsableCommand {
       let awaited = service.awaitedJobs.first { $0.revision == service.revision && $0.job == job.spec.name }
       guard let awaited, awaited.jobRevision != job.revision else { continue }
       let advice = service.stack.map { "warren stack rollback \($0)" } ?? "warren service rollback \(service.spec.name)"
-      Terminal.note(
-        TextTable.singleLine(
-          "note: the update of \(service.spec.name) still waits for revision \(awaited.jobRevision) of "
-            + "\(job.spec.name); to take it back too: \(advice)"))
+      Terminal.safeNote(
+        "note: the update of \(service.spec.name) still waits for revision \(awaited.jobRevision) of "
+          + "\(job.spec.name); to take it back too: \(advice)")
     }
   }
 }

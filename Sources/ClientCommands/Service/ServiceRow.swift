@@ -17,7 +17,7 @@ struct ServiceRow: ListDisplayable {
     return [
       service.spec.name,
       "\(service.tally.running)/\(service.tally.desired)" + standing,
-      service.spec.task.container.image, service.id, ports.isEmpty ? "-" : ports, TimeText.age(of: service.meta.createdAt),
+      service.spec.task.container.image, service.id, ports.orDash, TimeText.age(of: service.meta.createdAt),
     ]
   }
 

@@ -113,7 +113,6 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
   }
 
   private func report(_ service: Warren_V1_Service, from old: ClusterService, replaced: Bool) throws {
-    if format.quiet, format.output == .table { return Terminal.line(service.id) }
     let name = service.spec.name
     let isStaged = service.rollout.state == .staged
     var text = waiting.detach && replaced ? "Update of \(name) has begun\n" : isStaged ? "✓ Update staged: \(name)\n" : "✓ Service updated: \(name)\n"
@@ -122,6 +121,6 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     } else {
       text += "  No task had to be replaced\n"
     }
-    Terminal.write(try Output.render(service, text: text, format: format.output))
+    try format.print(service, id: service.id, text: text)
   }
 }

@@ -21,8 +21,6 @@ struct StackDelete: AsyncParsableCommand {
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
-  private var isText: Bool { format.output == .table && !format.quiet }
-
   func validate() throws {
     if now, !volumes { throw ValidationError("--now needs --volumes") }
   }
@@ -46,7 +44,7 @@ struct StackDelete: AsyncParsableCommand {
       return nil
     }
     let operation = try await OperationWait(client: client, timeout: options.convergenceTimeout).wait(for: started)
-    operation.printCleanup(isText: isText)
+    operation.printCleanup(isText: format.isText)
     if operation.failure == nil { try report(operation.subject) }
     return operation.failure?.error
   }

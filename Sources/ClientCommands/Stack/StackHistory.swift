@@ -45,9 +45,7 @@ struct StackHistory: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.stack]) {
         let deploys = try await client.stack(name, options.callOptions).deploys
-        return try Output.render(
-          deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) }, format: format.output,
-          quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) })
       }
     }
   }

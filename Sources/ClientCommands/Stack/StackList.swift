@@ -38,8 +38,7 @@ struct StackList: AsyncParsableCommand {
         let rows = stacks.compactMap { name, services in name.map { Row(identifier: $0, services: services) } }.sorted {
           $0.identifier < $1.identifier
         }
-        return try Output.render(
-          rows.map(\.message), rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(rows.map(\.message), rows: rows)
       }
     }
   }

@@ -22,8 +22,8 @@ struct StackPs: AsyncParsableCommand {
         let ids = Set(services.map(\.id))
         let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions).filter { ids.contains($0.serviceID) }
         let rows = TaskRow.rows(tasks, nodes: try await client.allNodes(options.callOptions))
-        let text = try Output.render(tasks, rows: rows, format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
-        guard format.output == .table, !format.quiet else { return text }
+        let text = try format.render(tasks, rows: rows)
+        guard format.isText else { return text }
         return text + services.filter { !$0.waitingFor.isEmpty }.map { "\($0.spec.name) \($0.waitingWords)\n" }.joined()
       }
     }

@@ -24,7 +24,6 @@ struct StackRollback: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       if !waiting.detach { try await client.require(.verification, options.callOptions) }
-      let isText = format.output == .table && !format.quiet
       let current = try await client.stack(name, options.callOptions).deploys.first
       let from = current?.number ?? 0
       let target = to ?? current?.previous ?? 0
@@ -37,11 +36,11 @@ struct StackRollback: AsyncParsableCommand {
       let findings = try response.findings.map(Finding.init(wire:))
       findings.printAboutData()
       Terminal.notes(try Self.notes(onCopiesAmong: volumes, mountedBy: response.services.map(\.spec)))
-      if isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
+      if format.isText { DeployReport.printChanges(findings.filter(\.isChange).map(\.text)) }
       let results = try response.services.map { new in
         try ApplyResult(old: before.first { $0.id == new.id }, new: new)
       }
-      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: isText)
+      var report = DeployReport(client: client, options: options, waits: !waiting.detach, isText: format.isText)
       report.wayBack = "warren stack rollback \(name) --to \(from)"
       report.printServices(results)
       try await report.finish(results, findings: findings, operation: response.operationID)

@@ -17,8 +17,7 @@ struct StackServices: AsyncParsableCommand {
     try await options.withClient { client in
       try await watching.show(client, kinds: [.service, .task]) {
         let services = try await client.services(ofStack: name, options.callOptions)
-        return try Output.render(
-          services, rows: services.map(ServiceRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(services, rows: services.map(ServiceRow.init))
       }
     }
   }

@@ -28,7 +28,7 @@ struct StatsCommand: AsyncParsableCommand {
 
     var cells: [String] {
       [
-        usage.name, usage.nodeID.isEmpty ? "-" : usage.nodeID, "\(usage.tasks)",
+        usage.name, usage.nodeID.orDash, "\(usage.tasks)",
         usage.hasCpuPercent ? String(format: "%.1f%%", usage.cpuPercent) : "-",
         "\(ByteCount.text(usage.memoryBytes)) / \(usage.memoryLimitBytes > 0 ? ByteCount.text(usage.memoryLimitBytes) : "-")",
         "\(ByteCount.text(usage.networkReceivedBytes)) / \(ByteCount.text(usage.networkSentBytes))",
@@ -56,10 +56,9 @@ struct StatsCommand: AsyncParsableCommand {
         meter.add(answer.usage)
         let notes = answer.notes.map { TextTable.singleLine("warning: \($0)") }
         let rows = meter.rows(by: grouping, of: services)
-        let isScreen = Terminal.Stream.output.takesStyles
-        let text = try Output.render(rows, rows: rows.map(Row.init), format: format.output, quiet: format.quiet, bold: isScreen)
+        let text = try format.render(rows, rows: rows.map(Row.init))
         // Each sample clears the screen.
-        if watching.watch, isScreen { return text + notes.map { $0 + "\n" }.joined() }
+        if watching.watch, Terminal.Stream.output.takesStyles { return text + notes.map { $0 + "\n" }.joined() }
         for note in notes where noted.insert(note).inserted { Terminal.note(note) }
         return text
       }

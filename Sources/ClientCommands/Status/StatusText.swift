@@ -21,7 +21,7 @@ enum StatusText {
       let severity = condition.severity == .critical ? "CRITICAL" : "WARNING "
       lines.append("\(severity)  \(condition.summary)\(condition.silenced ? " (silenced)" : "")")
       if isFull, !condition.detail.isEmpty { lines.append(indent + condition.detail) }
-      if isFull { lines.append("\(indent)Since: \(time(condition.since))") }
+      if isFull { lines.append("\(indent)Since: \(TimeText.wholeSeconds(condition.since))") }
       lines.append("\(indent)Next: \(condition.nextStep)")
     }
     if total > shown.count { lines.append("and \(total - shown.count) more") }
@@ -31,11 +31,7 @@ enum StatusText {
   }
 
   static func describe(_ silence: Warren_V1_AlertSilence) -> String {
-    "\(ConditionSubject(wire: silence.subject)), until \(time(silence.until))"
-  }
-
-  private static func time(_ time: Google_Protobuf_Timestamp) -> String {
-    TimeText.rfc3339(Google_Protobuf_Timestamp(seconds: time.seconds))
+    "\(ConditionSubject(wire: silence.subject)), until \(TimeText.wholeSeconds(silence.until))"
   }
 
   private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }

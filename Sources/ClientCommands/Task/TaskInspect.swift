@@ -18,14 +18,11 @@ struct TaskInspect: AsyncParsableCommand {
       request.id = id
       return try await client.call { try await $0.getTask(request, options: options.callOptions) }.task
     }
-    if format.quiet, format.output == .table { return Terminal.line(task.id) }
     let exit = task.status.hasLastExit ? "\(task.status.lastExit.code) (\(task.status.lastExit.reason))" : ""
-    let text = try Details.text(
-      task,
-      head: [
-        ("Name", task.displayName), ("ID", task.id), ("Node", task.nodeID), ("State", task.status.words), ("Address", task.status.address),
-        ("Last exit", exit),
-      ])
-    Terminal.write(try Output.render(task, text: text, format: format.output))
+    let head = [
+      ("Name", task.displayName), ("ID", task.id), ("Node", task.nodeID), ("State", task.status.words), ("Address", task.status.address),
+      ("Last exit", exit),
+    ]
+    try format.print(task, id: task.id, head: head)
   }
 }

@@ -19,8 +19,7 @@ struct TaskList: AsyncParsableCommand {
       try await watching.show(client, kinds: [.task, .node]) {
         let tasks = try await client.allTasks(service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
         let nodes = try await client.allNodes(options.callOptions)
-        return try Output.render(
-          tasks, rows: TaskRow.rows(tasks, nodes: nodes), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
       }
     }
   }

@@ -13,8 +13,8 @@ struct TaskRow: ListDisplayable {
   var cells: [String] {
     let status = task.status
     return [
-      task.id, task.displayName, task.nodeID.isEmpty ? "-" : task.nodeID, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
-      status.address.isEmpty ? "-" : status.address,
+      task.id, task.displayName, task.nodeID.orDash, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
+      status.address.orDash,
       ([occasion, explanation, networkNote, copyNote] + status.warnings.suffix(2))
         .filter { !$0.isEmpty }.joined(separator: "; "),
     ]
@@ -22,7 +22,7 @@ struct TaskRow: ListDisplayable {
 
   private var occasion: String {
     guard task.run.job else { return "" }
-    return task.run.hasScheduledAt ? "for \(TimeText.rfc3339(task.run.scheduledAt))" : "started by hand"
+    return task.run.hasScheduledAt ? "for \(task.run.scheduledAt.rfc3339)" : "started by hand"
   }
 
   /// What waits for its node's runtime, or was not heard of since its node is down, has nothing else to say.

@@ -51,7 +51,7 @@ struct VolumeFailover: AsyncParsableCommand {
     let route = "\(plan.volumes.joined(separator: ", ")) from node \(plan.fromNodeID) to node \(plan.toNodeID)"
     if plan.hasOperation { return ["A failover of \(route) is under way."] }
     guard plan.hasAge else { return ["Switchover of \(route): its services restart, and nothing is lost."] }
-    let time = TimeText.rfc3339(.init(seconds: plan.failover.dataTime.seconds))
+    let time = TimeText.wholeSeconds(plan.failover.dataTime)
     let age = DurationText.format(Duration(wire: plan.age))
     var lines = [
       "Failover of \(route), because \(plan.fromNodeID) is down.",

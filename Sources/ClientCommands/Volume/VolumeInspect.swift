@@ -21,7 +21,6 @@ struct VolumeInspect: AsyncParsableCommand {
       ("Last users", row.lastUsers), ("Path", volume.path), ("Origin", row.origin), ("Size", row.size),
       ("Note", row.note),
     ]
-    let text = try Details.text(volume, head: head + volume.standbyStatus.details)
-    try format.print(volume, id: volume.id, text: text)
+    try format.print(volume, id: volume.id, head: head + volume.standbyStatus.details)
   }
 }

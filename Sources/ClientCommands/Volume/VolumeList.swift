@@ -20,8 +20,7 @@ struct VolumeList: AsyncParsableCommand {
         if deleted { return try await trash(client) }
         let list = try await client.allVolumes(askNodes: true, sizes: !format.quiet, paths: true, options.callOptions)
         for note in list.notes { Terminal.note("note: \(note)") }
-        return try Output.render(
-          list.volumes, rows: list.volumes.map(VolumeRow.init), format: format.output, quiet: format.quiet, bold: Terminal.Stream.output.takesStyles)
+        return try format.render(list.volumes, rows: list.volumes.map(VolumeRow.init))
       }
       // No event tells that a standby gets older.
       let watched = watching.watch ? try await client.allVolumes(paths: true, options.callOptions).volumes : []
@@ -33,8 +32,6 @@ struct VolumeList: AsyncParsableCommand {
   private func trash(_ client: WarrenClient) async throws -> String {
     let list = try await client.deletedVolumes(sizes: !format.quiet, options.callOptions)
     Terminal.notes(list.notes)
-    return try Output.render(
-      list.volumes, rows: list.volumes.map { DeletedVolumeRow(volume: $0) }, format: format.output, quiet: format.quiet,
-      bold: Terminal.Stream.output.takesStyles)
+    return try format.render(list.volumes, rows: list.volumes.map { DeletedVolumeRow(volume: $0) })
   }
 }

@@ -37,8 +37,8 @@ struct VolumePrune: AsyncParsableCommand {
           Terminal.note("note: \(error.message)")
         }
       }
-      if format.output != .table || format.quiet {
-        return Terminal.write(try Output.render(deleted, rows: deleted.map(VolumeRow.init), format: format.output, quiet: format.quiet))
+      if !format.isText {
+        return try format.print(deleted, rows: deleted.map(VolumeRow.init))
       }
       Terminal.write(deleted.isEmpty ? "No volume was deleted\n" : deleted.map { "✓ Volume deleted: \($0.name)\n" }.joined())
     }

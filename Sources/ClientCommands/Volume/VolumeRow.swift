@@ -18,7 +18,7 @@ struct VolumeRow: ListDisplayable {
     let age = volume.unknown ? "" : TimeText.age(of: volume.meta.createdAt)
     let backup = TimeText.age(of: volume.lastBackupAt)
     let cells = [volume.name, volume.nodeID, services, size, volume.id, age, backup, volume.standbyStatus.cell]
-    return cells.map { $0.isEmpty ? "-" : $0 } + [note]
+    return cells.map(\.orDash) + [note]
   }
 
   var note: String {
@@ -27,7 +27,7 @@ struct VolumeRow: ListDisplayable {
     if volume.missing { return "its data is missing on its node" + (pathNote.map { "; \($0)" } ?? "") }
     if volume.hasTransfer { return "being \(volume.transfer.action)" }
     if volume.hasSuperseded {
-      let since = TimeText.rfc3339(.init(seconds: volume.superseded.dataTime.seconds))
+      let since = TimeText.wholeSeconds(volume.superseded.dataTime)
       return "superseded data of \(volume.superseded.volumeName), with its writes after \(since)"
     }
     if let standby = volume.standbyStatus.note { return standby + (pathNote.map { "; \($0)" } ?? "") }

@@ -31,13 +31,3 @@ extension Warren_V1_DeleteVolumeResponse {
     Terminal.notes((trashID.isEmpty ? [] : [wayBack]) + notes)
   }
 }
-
-extension Terminal {
-  static func warnings(_ texts: [String]) {
-    for text in texts { note(TextTable.singleLine("warning: \(text)")) }
-  }
-
-  static func notes(_ texts: [String]) {
-    for text in texts { note(TextTable.singleLine("note: \(text)")) }
-  }
-}

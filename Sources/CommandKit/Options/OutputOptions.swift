@@ -12,6 +12,24 @@ package struct OutputOptions: ParsableArguments {
 
   package var output: OutputFormat { chosen ?? .table }
 
+  /// Whether standard output is for people, and not for JSON, YAML or ids.
+  package var isText: Bool { output == .table && !quiet }
+
+  /// A list, with a bold header on a terminal.
+  package func render(_ messages: [some Message], rows: [some ListDisplayable]) throws -> String {
+    try Output.render(messages, rows: rows, format: output, quiet: quiet, bold: Terminal.Stream.output.takesStyles)
+  }
+
+  /// Prints the objects that a command has worked on.
+  package func print(_ messages: [some Message], rows: [some ListDisplayable]) throws {
+    Terminal.write(try Output.render(messages, rows: rows, format: output, quiet: quiet))
+  }
+
+  /// Prints one object for `inspect`; see `Details`.
+  package func print(_ message: some Message, id: String, head: [(String, String)]) throws {
+    try print(message, id: id, text: isText ? Details.text(message, head: head) : "")
+  }
+
   /// Prints one object: its id with `--quiet`, `text` in a table's place, and the message as JSON or YAML.
   package func print(_ message: some Message, id: String, text: String) throws {
     Terminal.write(quiet && output == .table ? id + "\n" : try Output.render(message, text: text, format: output))

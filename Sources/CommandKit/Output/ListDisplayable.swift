@@ -8,3 +8,8 @@ package protocol ListDisplayable: Sendable {
   /// What `-q` prints.
   var identifier: String { get }
 }
+
+extension String {
+  /// For a cell, which scripts could not count if it were empty.
+  package var orDash: String { isEmpty ? "-" : self }
+}

@@ -84,3 +84,18 @@ package enum Terminal {
     return (size.ws_col, size.ws_row)
   }
 }
+
+/// For text from files, nodes and containers: each prints single lines without control characters.
+extension Terminal {
+  package static func safeLine(_ text: String) { line(TextTable.singleLine(text)) }
+
+  package static func safeNote(_ text: String) { note(TextTable.singleLine(text)) }
+
+  package static func warn(_ text: String) { safeNote("warning: \(text)") }
+
+  package static func warnings(_ texts: [String]) { texts.forEach(warn) }
+
+  package static func notes(_ texts: [String]) {
+    for text in texts { safeNote("note: \(text)") }
+  }
+}

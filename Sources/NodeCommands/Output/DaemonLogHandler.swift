@@ -24,7 +24,9 @@ struct DaemonLogHandler: LogHandler {
     var fields = metadata.merging(event.metadata ?? [:]) { $1 }
     if let error = event.error { fields["error"] = "\(error)" }
     let pairs = fields.sorted { $0.key < $1.key }.map { ($0.key, "\($0.value)") }
-    let time = TimeText.rfc3339(.milliseconds(of: TimeText.now()))
+    var now = TimeText.now()
+    now.nanos -= now.nanos % 1_000_000
+    let time = now.rfc3339
     let line = Self.line(time: time, level: event.level, message: "\(event.message)", fields: pairs, json: json)
     Terminal.write(isJournal ? Self.priority(of: event.level) + (json ? line : String(line.dropFirst(time.count + 1))) : line, to: .error)
   }

@@ -59,7 +59,7 @@ struct ProjectContainer: Sendable {
     let portTexts = ports.map { "\($0.hostAddress)->\($0.containerPort)/\($0.transport)" }
     var record = Google_Protobuf_Struct(texts: [
       "ID": task.id.rawValue, "Name": name, "Names": name, "Project": project, "Service": service, "Node": node,
-      "Image": container.image, "Command": "\"\(command)\"", "CreatedAt": TimeText.rfc3339(task.meta.createdAt.wire),
+      "Image": container.image, "Command": "\"\(command)\"", "CreatedAt": task.meta.createdAt.wire.rfc3339,
       "RunningFor": "\(TimeText.age(of: task.meta.createdAt.wire)) ago",
       "State": isNodeDown ? "unknown" : state.rawValue, "Health": isNodeDown ? "" : health,
       "Status": isNodeDown ? "Unknown: node \(node) is down" : statusText,

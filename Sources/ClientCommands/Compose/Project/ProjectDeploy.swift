@@ -68,7 +68,7 @@ struct ProjectDeploy {
 
   func commit(_ scope: Warren_V1_DeployScope) async throws -> Warren_V1_ApplyServicesResponse {
     let response = try await deployment.commit(plan(scope))
-    for change in response.changes { Terminal.note(TextTable.singleLine("✓ \(change.capitalizedFirst)")) }
+    for change in response.changes { Terminal.safeNote("✓ \(change.capitalizedFirst)") }
     for result in response.results {
       let name = result.service.spec.name
       Terminal.note(result.effect == .started ? "✓ Service started: \(name)" : result.line(isOver: false))

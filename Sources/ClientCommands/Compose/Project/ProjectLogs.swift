@@ -81,7 +81,7 @@ struct ProjectLogs: Sendable {
   private func line(_ entry: Warren_V1_LogEntry, width: Int) -> [UInt8] {
     let label = label(of: entry.serviceName, number: entry.slot > 0 ? "\(entry.slot)" : entry.nodeID)
     let prefix = hasPrefix ? label + String(repeating: " ", count: max(0, width - label.count)) + "  | " : ""
-    let time = hasTimestamps ? "\(TimeText.rfc3339(entry.at)) " : ""
+    let time = hasTimestamps ? "\(entry.at.rfc3339) " : ""
     return Array((prefix + time).utf8) + Array(entry.line) + [UInt8(ascii: "\n")]
   }
 }
