@@ -56,9 +56,7 @@ struct AlertAdd: AsyncParsableCommand {
       $0.stack = stack ?? ""
       $0.requestID = RequestRecord.ID.random().rawValue
     }
-    let alert = try await options.withClient { client in
-      try await client.call(needing: .safeguards) { try await $0.addAlert(request, options: options.callOptions) }.alert
-    }
+    let alert = try await options.call(needing: .safeguards) { try await $0.addAlert(request, options: $1) }.alert
     let text = "✓ Alert added: \(name)\n  URL: \(alert.redactedURL)\n  Try it: warren alert test \(name)\n"
     try output.print(alert, id: alert.id, text: text)
   }

@@ -18,9 +18,7 @@ struct AlertDelete: AsyncParsableCommand {
       $0.name = name
       $0.requestID = RequestRecord.ID.random().rawValue
     }
-    let answer = try await options.withClient { client in
-      try await client.call(needing: .safeguards) { try await $0.deleteAlert(request, options: options.callOptions) }
-    }
+    let answer = try await options.call(needing: .safeguards) { try await $0.deleteAlert(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Alert deleted: \(name)\n")
   }
 }

@@ -14,7 +14,7 @@ struct Deployment {
   init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
     self.client = client
     self.options = options
-    nodes = try await client.allNodes(options.callOptions).map(ClusterNode.init(wire:))
+    nodes = try await client.clusterNodes(options.callOptions)
     try FeatureLevel.verification.require(ofManagersAmong: nodes)
   }
 

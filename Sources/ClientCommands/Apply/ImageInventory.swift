@@ -45,12 +45,9 @@ struct ImageInventory {
 
 extension ImageInventory {
   init(of nodes: [ClusterNode], _ client: WarrenClient) async {
-    var options = CallOptions.defaults
-    options.timeout = .seconds(20)
-    let lists = await withTaskGroup(of: [Warren_V1_Image]?.self) { [options] group in
+    let lists = await withTaskGroup(of: [Warren_V1_Image]?.self) { group in
       for node in nodes.readyWorkers {
-        let request = Warren_V1_ListImagesRequest.with { $0.nodeID = node.id.rawValue }
-        group.addTask { try? await client.call { try await $0.listImages(request, options: options) }.images }
+        group.addTask { try? await client.images(on: node.id.rawValue, .limited(to: .seconds(20))) }
       }
       return await group.reduce(into: [Warren_V1_Image]()) { $0 += $1 ?? [] }
     }

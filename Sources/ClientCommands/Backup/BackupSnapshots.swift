@@ -30,11 +30,9 @@ struct BackupSnapshots: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let all: [Warren_V1_BackupSnapshot] = try await options.withClient { client in
-      try await client.call(needing: .safeguards) { stub in
-        try await stub.listBackupSnapshots(selection.request, options: options.streamOptions) { response in
-          try await response.messages.reduce(into: []) { $0.append($1) }
-        }
+    let all: [Warren_V1_BackupSnapshot] = try await options.call(needing: .safeguards) { stub, _ in
+      try await stub.listBackupSnapshots(selection.request, options: options.streamOptions) { response in
+        try await response.messages.reduce(into: []) { $0.append($1) }
       }
     }
     Terminal.write(try format.render(all, rows: all.map(Row.init)))

@@ -22,11 +22,7 @@ struct CertificateDelete: AsyncParsableCommand {
       $0.name = name
       $0.force = force
     }
-    let answer = try await options.withClient { client in
-      try await client.call(needing: .availability) {
-        try await $0.deleteCertificate(request, options: options.callOptions)
-      }
-    }
+    let answer = try await options.call(needing: .availability) { try await $0.deleteCertificate(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Certificate deleted: \(name)\n")
   }
 }

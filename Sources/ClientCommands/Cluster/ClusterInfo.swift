@@ -12,9 +12,7 @@ struct ClusterInfo: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let info = try await options.withClient { client in
-      try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }
-    }
+    let info = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }
     try format.print(info, id: info.clusterID, text: Self.text(info))
   }
 

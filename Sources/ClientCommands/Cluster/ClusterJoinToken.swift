@@ -38,11 +38,9 @@ struct ClusterJoinToken: AsyncParsableCommand {
       $0.rotate = rotate
       if let ttl { $0.ttl = ttl.wire }
     }
-    let (answer, address) = try await options.withClient { client in
-      let answer = try await client.call { try await $0.generateJoinToken(request, options: options.callOptions) }
-      return (answer, answer.managerAddress)
-    }
-    try format.print(answer, id: answer.token, text: Self.text(answer.token, role, life: ttl ?? .seconds(86_400), address: address))
+    let answer = try await options.call { try await $0.generateJoinToken(request, options: $1) }
+    let text = Self.text(answer.token, role, life: ttl ?? .seconds(86_400), address: answer.managerAddress)
+    try format.print(answer, id: answer.token, text: text)
     if format.isText, Terminal.Stream.output.isTerminal {
       Terminal.note("Add --detach to leave the node to systemd. Where the manager's name does not resolve, write its IP address.")
     }

@@ -15,7 +15,7 @@ extension CompletionKind {
   static var volumeNames: CompletionKind { names { client, call in try await client.allVolumes(call).volumes.map(\.name) } }
   static var taskNames: CompletionKind { names { client, call in try await client.allTasks(service: "", currentOnly: true, call).map(\.id) } }
   static var imageNames: CompletionKind {
-    names { client, call in try await client.call { try await $0.listImages(.init(), options: call) }.images.map(\.reference) }
+    names { client, call in try await client.images(on: "", call).map(\.reference) }
   }
 
   static func secretNames(_ kind: ClusterSecret.Kind) -> CompletionKind {

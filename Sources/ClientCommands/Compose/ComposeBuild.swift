@@ -35,7 +35,7 @@ struct ComposeBuild: AsyncParsableCommand {
         let name = String(assignment.prefix { $0 != "=" })
         builder.variables[name] = String(assignment.dropFirst(name.count + 1))
       }
-      let nodes = try await client.allNodes(project.options.callOptions).map { try ClusterNode(wire: $0) }
+      let nodes = try await client.clusterNodes(project.options.callOptions)
       for image in try await builder.build(chosen, nodes).values.sorted() { Terminal.note("✓ Image built: \(image)") }
     }
   }

@@ -52,7 +52,7 @@ struct ComposeImages: AsyncParsableCommand {
   func run() async throws {
     let project = try Project(common, naming: services)
     let rows = try await project.options.withClient { client in
-      let nodes = try await client.allNodes(project.options.callOptions).map { try ClusterNode(wire: $0) }
+      let nodes = try await client.clusterNodes(project.options.callOptions)
       let inventory = await ImageInventory(of: nodes, client)
       let deployed = try await project.deployed(services, withOrphans: true, client)
       return try await project.containers(of: deployed, client).map { Row($0, inventory) }

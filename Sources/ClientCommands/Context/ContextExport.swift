@@ -48,9 +48,7 @@ struct ContextExport: AsyncParsableCommand {
       $0.certificateRequest = Data(signing)
       if let validity { $0.validity = validity.wire }
     }
-    let answer = try await options.withClient { client in
-      try await client.call { try await $0.issueAdminCertificate(request, options: options.callOptions) }
-    }
+    let answer = try await options.call { try await $0.issueAdminCertificate(request, options: $1) }
     return try AdminContext(addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key))
   }
 

@@ -15,7 +15,7 @@ struct ImageList: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await watching.poll {
-        let images = try await client.call { try await $0.listImages(.with { $0.nodeID = place.node ?? "" }, options: options.callOptions) }.images
+        let images = try await client.images(on: place.node ?? "", options.callOptions)
         return try format.render(images, rows: images.map(ImageRow.init))
       }
     }

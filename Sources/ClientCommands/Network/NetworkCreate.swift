@@ -23,9 +23,7 @@ struct NetworkCreate: AsyncParsableCommand {
       ($0.name, $0.internal, $0.requestID) = (name, isInternal, RequestRecord.ID.random().rawValue)
       $0.labels = Dictionary(label.map { ($0.key, $0.value) }) { $1 }
     }
-    let network = try await options.withClient { client in
-      try await client.call(needing: .networks) { try await $0.createNetwork(request, options: options.callOptions) }.network
-    }
+    let network = try await options.call(needing: .networks) { try await $0.createNetwork(request, options: $1) }.network
     try format.print(network, id: network.id, text: "✓ Network created: \(network.name)\n  ID: \(network.id)\n")
   }
 }

@@ -25,11 +25,9 @@ struct NetworkList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.network, .service]) {
-        let networks = try await client.allNetworks(options.callOptions)
-        return try format.render(networks, rows: networks.map(Row.init))
-      }
+    try await watching.show(options, kinds: [.network, .service]) { client in
+      let networks = try await client.allNetworks(options.callOptions)
+      return try format.render(networks, rows: networks.map(Row.init))
     }
   }
 }

@@ -13,12 +13,10 @@ struct NodeActivate: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      var request = Warren_V1_UpdateNodeRequest()
-      request.id = id
-      request.availability = .active
-      let node = try await client.call { [request] in try await $0.updateNode(request, options: options.callOptions) }.node
-      try format.print(node, id: node.id, text: "✓ Node is active: \(node.id)\n")
-    }
+    var request = Warren_V1_UpdateNodeRequest()
+    request.id = id
+    request.availability = .active
+    let node = try await options.call { try await $0.updateNode(request, options: $1) }.node
+    try format.print(node, id: node.id, text: "✓ Node is active: \(node.id)\n")
   }
 }

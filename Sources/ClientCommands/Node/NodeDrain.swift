@@ -33,12 +33,12 @@ struct NodeDrain: AsyncParsableCommand {
       var findings: [Finding] = []
       if moveVolumes {
         guard let moved = try await drainWithVolumes(client) else {
-          let node = try await readNode(client)
+          let node = try await client.node(id, options.callOptions)
           return try format.print(node, id: node.id, text: "Drain of \(node.id) has begun; its volumes move first\n")
         }
         findings = moved
       }
-      let node = moveVolumes ? try await readNode(client) : try await setDraining(client)
+      let node = moveVolumes ? try await client.node(id, options.callOptions) : try await setDraining(client)
       if !waiting.detach { try await wait(for: node.id, moved: findings.filter { $0.kind == .moved }, client) }
       let reasons = Dictionary(findings.filter { $0.kind == .kept }.map { ($0.object.name, $0.text) }) { $1 }
       try await sayWhatStays(on: node.id, reasons, client)
@@ -68,10 +68,6 @@ struct NodeDrain: AsyncParsableCommand {
         finding.printNote()
       }
     }
-  }
-
-  private func readNode(_ client: WarrenClient) async throws -> Warren_V1_Node {
-    try await client.call { try await $0.getNode(.with { $0.id = id }, options: options.callOptions) }.node
   }
 
   private func setDraining(_ client: WarrenClient) async throws -> Warren_V1_Node {

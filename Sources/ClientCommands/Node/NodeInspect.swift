@@ -13,11 +13,7 @@ struct NodeInspect: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let node = try await options.withClient { client in
-      var request = Warren_V1_GetNodeRequest()
-      request.id = id
-      return try await client.call { try await $0.getNode(request, options: options.callOptions) }.node
-    }
+    let node = try await options.withClient { try await $0.node(id, options.callOptions) }
     let row = NodeRow(node: node).cells
     let head = [("ID", node.id), ("Role", row[1]), ("Status", row[2]), ("CPU", row[3]), ("Memory", row[4]), ("Message", node.explanation)]
     try format.print(node, id: node.id, head: head)

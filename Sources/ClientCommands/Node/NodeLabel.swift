@@ -21,14 +21,12 @@ struct NodeLabel: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      var request = Warren_V1_UpdateNodeRequest()
-      request.id = id
-      request.labels = Dictionary(labels.map { ($0.key, $0.value) }) { $1 }
-      request.removedLabels = remove
-      let node = try await client.call { [request] in try await $0.updateNode(request, options: options.callOptions) }.node
-      let lines = node.labels.sorted { $0.key < $1.key }.map { "  \($0.key)=\($0.value)\n" }.joined()
-      try format.print(node, id: node.id, text: "✓ Node labelled: \(node.id)\n\(lines)")
-    }
+    var request = Warren_V1_UpdateNodeRequest()
+    request.id = id
+    request.labels = Dictionary(labels.map { ($0.key, $0.value) }) { $1 }
+    request.removedLabels = remove
+    let node = try await options.call { try await $0.updateNode(request, options: $1) }.node
+    let lines = node.labels.sorted { $0.key < $1.key }.map { "  \($0.key)=\($0.value)\n" }.joined()
+    try format.print(node, id: node.id, text: "✓ Node labelled: \(node.id)\n\(lines)")
   }
 }

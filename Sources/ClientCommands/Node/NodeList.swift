@@ -11,11 +11,9 @@ struct NodeList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.node]) {
-        let nodes = try await client.allNodes(options.callOptions)
-        return try format.render(nodes, rows: nodes.map(NodeRow.init))
-      }
+    try await watching.show(options, kinds: [.node]) { client in
+      let nodes = try await client.allNodes(options.callOptions)
+      return try format.render(nodes, rows: nodes.map(NodeRow.init))
     }
   }
 }

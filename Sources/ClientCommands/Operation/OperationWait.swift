@@ -96,11 +96,7 @@ struct OperationWait {
     }
   }
 
-  private static var callOptions: CallOptions {
-    var options = CallOptions.defaults
-    options.timeout = .seconds(5)
-    return options
-  }
+  private static var callOptions: CallOptions { .limited(to: .seconds(5)) }
 
   private static func stoppedWaiting(
     for operation: ClusterOperation, _ code: WarrenError.Code, _ reason: String

@@ -15,6 +15,16 @@ extension GlobalOptions {
     }
   }
 
+  /// Connects for a single call. `body` gets `callOptions`.
+  func call<Result: Sendable>(
+    needing level: FeatureLevel? = nil, _ body: (WarrenClient.Stub, CallOptions) async throws -> Result
+  ) async throws -> Result {
+    try await withClient { client in
+      guard let level else { return try await client.call { try await body($0, callOptions) } }
+      return try await client.call(needing: level) { try await body($0, callOptions) }
+    }
+  }
+
   /// Over the first of the sockets that takes one.
   private func withClient<Result: Sendable>(
     over sockets: [String], _ patience: Duration, _ body: (WarrenClient) async throws -> Result
@@ -26,19 +36,19 @@ extension GlobalOptions {
   }
 
   /// For calls that answer at once.
-  var callOptions: CallOptions {
-    var options = CallOptions.defaults
-    options.timeout = timeout ?? .seconds(60)
-    return options
-  }
+  var callOptions: CallOptions { .limited(to: timeout ?? .seconds(60)) }
 
   /// For streams, which last as long as they last unless a limit was given.
-  var streamOptions: CallOptions {
+  var streamOptions: CallOptions { .limited(to: timeout) }
+
+  /// How long to wait for a service to converge.
+  var convergenceTimeout: Duration { timeout ?? .seconds(600) }
+}
+
+extension CallOptions {
+  static func limited(to timeout: Duration?) -> CallOptions {
     var options = CallOptions.defaults
     options.timeout = timeout
     return options
   }
-
-  /// How long to wait for a service to converge.
-  var convergenceTimeout: Duration { timeout ?? .seconds(600) }
 }

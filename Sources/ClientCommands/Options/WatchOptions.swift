@@ -13,6 +13,13 @@ struct WatchOptions: ParsableArguments {
     try await show(after: client.changes(kinds: kinds), render)
   }
 
+  /// The same on a connection of its own.
+  func show(
+    _ options: GlobalOptions, kinds: [Warren_V1_ObjectKind], render: (WarrenClient) async throws -> String
+  ) async throws {
+    try await options.withClient { client in try await show(client, kinds: kinds) { try await render(client) } }
+  }
+
   /// The same for what no event tells of: it is looked at at each interval.
   func poll(every interval: Duration = .seconds(1), _ render: () async throws -> String) async throws {
     try await show(after: AsyncStream { try? await Task.sleep(for: interval) }, render)

@@ -104,9 +104,7 @@ struct ConvergenceWait {
 
   /// The watch says nothing of what a service waits for, nor that somebody else has scaled it meanwhile.
   private func look(_ progress: inout ServiceProgress, _ printer: inout ProgressPrinter) async -> Warren_V1_Service? {
-    var options = CallOptions.defaults
-    options.timeout = .seconds(2)
-    guard let service = try? await client.service(serviceID, options) else { return nil }
+    guard let service = try? await client.service(serviceID, .limited(to: .seconds(2))) else { return nil }
     if case .replicated(let mode) = service.spec.mode, progress.goal != .gone {
       progress.goal = .running(replicas: Int(mode.replicas))
     }
@@ -141,10 +139,8 @@ struct ConvergenceWait {
     var request = Warren_V1_ServiceLogsRequest()
     request.task = task.id
     request.tail = 5
-    var options = CallOptions.defaults
-    options.timeout = .seconds(2)
-    let lines = try? await client.stream { [request, options] stub in
-      try await stub.serviceLogs(request, options: options) { response in
+    let lines = try? await client.stream { [request] stub in
+      try await stub.serviceLogs(request, options: .limited(to: .seconds(2))) { response in
         try await response.messages.reduce(into: [String]()) { $0.append(String(decoding: $1.line, as: UTF8.self)) }
       }
     }
@@ -172,5 +168,12 @@ struct ConvergenceWait {
       "\(task.displayName) failed and its restart policy allows no further attempt; \(task.status.message); see 'warren service logs \(task.serviceName)'"
         + ", run it again with 'warren service update \(task.serviceName) --force'"
     )
+  }
+}
+
+extension WarrenClient {
+  func wait(for service: Warren_V1_Service, until goal: ServiceProgress.Goal, _ options: GlobalOptions) async throws {
+    try await ConvergenceWait(client: self, serviceID: service.id, timeout: options.convergenceTimeout)
+      .wait(for: ServiceProgress(name: service.spec.name, goal: goal))
   }
 }

@@ -21,11 +21,9 @@ struct RegistryList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.registry]) {
-        let logins = try await client.allSecrets(.registry, options.callOptions)
-        return try format.render(logins, rows: logins.map(Row.init))
-      }
+    try await watching.show(options, kinds: [.registry]) { client in
+      let logins = try await client.allSecrets(.registry, options.callOptions)
+      return try format.render(logins, rows: logins.map(Row.init))
     }
   }
 }

@@ -30,9 +30,7 @@ struct SecretCreate<Noun: SecretNoun>: AsyncParsableCommand {
       $0.labels = Dictionary(label.map { ($0.key, $0.value) }) { $1 }
       $0.requestID = RequestRecord.ID.random().rawValue
     }
-    let secret = try await options.withClient { client in
-      try await client.call(needing: .secrets) { try await $0.createSecret(request, options: options.callOptions) }.secret
-    }
+    let secret = try await options.call(needing: .secrets) { try await $0.createSecret(request, options: $1) }.secret
     try format.print(secret, id: secret.id, text: "✓ \(Noun.title) created: \(secret.name)\n  ID: \(secret.id)\n")
   }
 }

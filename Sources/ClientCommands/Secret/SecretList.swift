@@ -31,11 +31,9 @@ struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [Noun.kind.eventKind, .service]) {
-        let secrets = try await client.allSecrets(Noun.kind, options.callOptions)
-        return try format.render(secrets, rows: secrets.map(Row.init))
-      }
+    try await watching.show(options, kinds: [Noun.kind.eventKind, .service]) { client in
+      let secrets = try await client.allSecrets(Noun.kind, options.callOptions)
+      return try format.render(secrets, rows: secrets.map(Row.init))
     }
   }
 }

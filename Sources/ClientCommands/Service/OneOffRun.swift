@@ -28,7 +28,7 @@ struct OneOffRun {
   /// - Returns: the command's exit status; 0 once a detached one has started.
   func run(_ client: WarrenClient) async throws -> Int32 {
     var request = try request()
-    let nodes = try await client.allNodes(options.callOptions).map { try ClusterNode(wire: $0) }
+    let nodes = try await client.clusterNodes(options.callOptions)
     request.localNodeID = nodes.localNode?.rawValue ?? ""
     let answer = try await client.call(needing: .commands) { [request] in
       try await $0.startRun(request, options: options.callOptions)

@@ -29,9 +29,7 @@ struct RunWatch {
       $0.task = first.id
       $0.remove = first.run.remove
     }
-    var call = CallOptions.defaults
-    call.timeout = .seconds(5)
-    _ = try? await client.call { [call] in try await $0.endRun(request, options: call) }
+    _ = try? await client.call { try await $0.endRun(request, options: .limited(to: .seconds(5))) }
   }
 
   private func poll(until goal: TaskState) async throws -> Warren_V1_Task {
@@ -44,9 +42,8 @@ struct RunWatch {
         Terminal.safeNote("\(task.displayName): \(task.status.words)")
       }
       try await Task.sleep(for: .milliseconds(isSlow ? 250 : 25))
-      let request = Warren_V1_GetTaskRequest.with { $0.id = first.id }
       do {
-        task = try await client.call { try await $0.getTask(request, options: options.callOptions) }.task
+        task = try await client.task(first.id, options.callOptions)
       } catch let error where ErrorKind(error) == .notFound {
         guard task.status.state == .pending, !task.status.message.isEmpty else {
           task.status.state = .shutdown

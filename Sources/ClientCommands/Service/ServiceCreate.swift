@@ -60,8 +60,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       let ports = service.assignedPortLines.map { $0 + "\n" }.joined()
       try format.print(service, id: service.id, text: Self.text(service) + ports)
       guard !waiting.detach else { return }
-      try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
-        .wait(for: ServiceProgress(name: spec.name, goal: .running(replicas: spec.mode.replicas)))
+      try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
       try await client.noteAnonymousVolumes(ofNew: service, options.callOptions)
       await client.noteHTTPS(of: [service], after: findings, options.callOptions)
     }

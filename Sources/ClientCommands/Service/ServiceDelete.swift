@@ -51,8 +51,7 @@ extension WarrenClient {
   /// The tasks go first, the service's record with the last of them; only then is its name free again.
   func waitUntilGone(_ service: Warren_V1_Service, _ options: GlobalOptions) async throws {
     let deadline = ContinuousClock.now + options.convergenceTimeout
-    try await ConvergenceWait(client: self, serviceID: service.id, timeout: options.convergenceTimeout)
-      .wait(for: ServiceProgress(name: service.spec.name, goal: .gone))
+    try await wait(for: service, until: .gone, options)
     while ContinuousClock.now < deadline {
       do { _ = try await self.service(service.id, options.callOptions) } catch let error
         where ErrorKind(error) == .notFound

@@ -14,8 +14,8 @@ struct ServiceHistory: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.service]) { try render(try await client.service(name, options.callOptions)) }
+    try await watching.show(options, kinds: [.service]) { client in
+      try render(try await client.service(name, options.callOptions))
     }
   }
 

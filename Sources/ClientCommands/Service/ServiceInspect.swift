@@ -13,11 +13,7 @@ struct ServiceInspect: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await options.withClient { client in
-      var request = Warren_V1_GetServiceRequest()
-      request.id = name
-      return try await client.call { try await $0.getService(request, options: options.callOptions) }
-    }
+    let answer = try await options.call { try await $0.getService(.with { $0.id = name }, options: $1) }
     let head = [
       ("Name", answer.service.spec.name), ("ID", answer.service.id), ("Replicas", "\(answer.tally.running)/\(answer.tally.desired)"),
       ("Virtual IP", answer.service.virtualIp), ("Waits", answer.service.waitingWords),

@@ -11,11 +11,9 @@ struct ServiceList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.service, .task]) {
-        let services = try await client.allServices(options.callOptions)
-        return try format.render(services, rows: services.map(ServiceRow.init))
-      }
+    try await watching.show(options, kinds: [.service, .task]) { client in
+      let services = try await client.allServices(options.callOptions)
+      return try format.render(services, rows: services.map(ServiceRow.init))
     }
   }
 }

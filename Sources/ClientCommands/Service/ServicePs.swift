@@ -14,17 +14,15 @@ struct ServicePs: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.task, .node]) {
-        let tasks = try await client.allTasks(service: name, currentOnly: !all, options.callOptions)
-        let nodes = try await client.allNodes(options.callOptions)
-        let text = try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
-        guard format.isText else { return text }
-        let service = try await client.call { try await $0.getService(.with { $0.id = name }, options: options.callOptions) }.service
-        if service.waitingFor.isEmpty { return text + (service.nextRunWords.map { "\(name): \($0)\n" } ?? "") }
-        let head = tasks.isEmpty ? "No tasks yet: " : text + "The update of "
-        return head + "\(service.spec.name) \(service.waitingWords)\n"
-      }
+    try await watching.show(options, kinds: [.task, .node]) { client in
+      let tasks = try await client.allTasks(service: name, currentOnly: !all, options.callOptions)
+      let nodes = try await client.allNodes(options.callOptions)
+      let text = try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
+      guard format.isText else { return text }
+      let service = try await client.service(name, options.callOptions)
+      if service.waitingFor.isEmpty { return text + (service.nextRunWords.map { "\(name): \($0)\n" } ?? "") }
+      let head = tasks.isEmpty ? "No tasks yet: " : text + "The update of "
+      return head + "\(service.spec.name) \(service.waitingWords)\n"
     }
   }
 }

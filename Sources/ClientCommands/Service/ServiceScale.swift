@@ -36,8 +36,7 @@ struct ServiceScale: AsyncParsableCommand {
       var services: [Warren_V1_Service] = []
       for target in targets { services.append(try await scale(target.name, to: target.replicas, client)) }
       for (service, target) in zip(services, targets) where !waiting.detach {
-        try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
-          .wait(for: ServiceProgress(name: service.spec.name, goal: .running(replicas: target.replicas)))
+        try await client.wait(for: service, until: .running(replicas: target.replicas), options)
       }
     }
   }

@@ -101,8 +101,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
         service = try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
       } else if spec.mode != old.spec.mode || releasePins {
-        try await ConvergenceWait(client: client, serviceID: service.id, timeout: options.convergenceTimeout)
-          .wait(for: ServiceProgress(name: service.spec.name, goal: .running(replicas: spec.mode.replicas)))
+        try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
       }
       if isRollout || spec != old.spec {
         try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)

@@ -15,8 +15,8 @@ enum TaskChoice: Sendable, Equatable {
     let call = options.callOptions
     let advice = "see: warren service ps \(service)"
     if case .task(let id) = self {
-      let task = try await client.call { try await $0.getTask(.with { $0.id = id }, options: call) }.task
-      let owner = try await client.call { try await $0.getService(.with { $0.id = service }, options: call) }.service
+      let task = try await client.task(id, call)
+      let owner = try await client.service(service, call)
       if task.serviceID == owner.id { return [task] }
       throw WarrenError(
         .notFound, "service \(service) has no task \(id), which is one of \(task.serviceName); \(advice)")

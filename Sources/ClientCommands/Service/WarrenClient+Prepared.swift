@@ -20,7 +20,7 @@ extension WarrenClient {
     let hasPaths = spec.task.container.mounts.contains { $0.kind == .bind }
     // Managers without records do not notice that a new volume hides data that a node has under its name.
     let level = max(spec.requiredFeatureLevel, spec.task.namedVolumes.isEmpty ? .base : .dataRecords)
-    if level > .secrets || hasPaths { nodes = try await allNodes(options).map(ClusterNode.init(wire:)) }
+    if level > .secrets || hasPaths { nodes = try await clusterNodes(options) }
     try level.require(ofManagersAmong: nodes)
     spec.printWarnings()
     let pinned = try await pinningSecrets(of: spec, options)

@@ -42,11 +42,9 @@ struct StackHistory: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.stack]) {
-        let deploys = try await client.stack(name, options.callOptions).deploys
-        return try format.render(deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) })
-      }
+    try await watching.show(options, kinds: [.stack]) { client in
+      let deploys = try await client.stack(name, options.callOptions).deploys
+      return try format.render(deploys, rows: deploys.map { Row(deploy: $0, current: deploys.first) })
     }
   }
 }

@@ -32,14 +32,12 @@ struct StackList: AsyncParsableCommand {
   }
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.service, .task]) {
-        let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)
-        let rows = stacks.compactMap { name, services in name.map { Row(identifier: $0, services: services) } }.sorted {
-          $0.identifier < $1.identifier
-        }
-        return try format.render(rows.map(\.message), rows: rows)
+    try await watching.show(options, kinds: [.service, .task]) { client in
+      let stacks = Dictionary(grouping: try await client.allServices(options.callOptions), by: \.stack)
+      let rows = stacks.compactMap { name, services in name.map { Row(identifier: $0, services: services) } }.sorted {
+        $0.identifier < $1.identifier
       }
+      return try format.render(rows.map(\.message), rows: rows)
     }
   }
 }

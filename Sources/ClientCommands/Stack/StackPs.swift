@@ -16,16 +16,14 @@ struct StackPs: AsyncParsableCommand {
 
   func run() async throws {
     let name = try name ?? lookup.name()
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.task, .node]) {
-        let services = try await client.services(ofStack: name, options.callOptions)
-        let ids = Set(services.map(\.id))
-        let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions).filter { ids.contains($0.serviceID) }
-        let rows = TaskRow.rows(tasks, nodes: try await client.allNodes(options.callOptions))
-        let text = try format.render(tasks, rows: rows)
-        guard format.isText else { return text }
-        return text + services.filter { !$0.waitingFor.isEmpty }.map { "\($0.spec.name) \($0.waitingWords)\n" }.joined()
-      }
+    try await watching.show(options, kinds: [.task, .node]) { client in
+      let services = try await client.services(ofStack: name, options.callOptions)
+      let ids = Set(services.map(\.id))
+      let tasks = try await client.allTasks(service: "", currentOnly: !all, options.callOptions).filter { ids.contains($0.serviceID) }
+      let rows = TaskRow.rows(tasks, nodes: try await client.allNodes(options.callOptions))
+      let text = try format.render(tasks, rows: rows)
+      guard format.isText else { return text }
+      return text + services.filter { !$0.waitingFor.isEmpty }.map { "\($0.spec.name) \($0.waitingWords)\n" }.joined()
     }
   }
 }

@@ -14,11 +14,9 @@ struct StackServices: AsyncParsableCommand {
 
   func run() async throws {
     let name = try name ?? lookup.name()
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.service, .task]) {
-        let services = try await client.services(ofStack: name, options.callOptions)
-        return try format.render(services, rows: services.map(ServiceRow.init))
-      }
+    try await watching.show(options, kinds: [.service, .task]) { client in
+      let services = try await client.services(ofStack: name, options.callOptions)
+      return try format.render(services, rows: services.map(ServiceRow.init))
     }
   }
 }

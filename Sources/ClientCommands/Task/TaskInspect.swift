@@ -13,11 +13,7 @@ struct TaskInspect: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let task = try await options.withClient { client in
-      var request = Warren_V1_GetTaskRequest()
-      request.id = id
-      return try await client.call { try await $0.getTask(request, options: options.callOptions) }.task
-    }
+    let task = try await options.withClient { try await $0.task(id, options.callOptions) }
     let exit = task.status.hasLastExit ? "\(task.status.lastExit.code) (\(task.status.lastExit.reason))" : ""
     let head = [
       ("Name", task.displayName), ("ID", task.id), ("Node", task.nodeID), ("State", task.status.words), ("Address", task.status.address),

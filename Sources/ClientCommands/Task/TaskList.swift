@@ -15,12 +15,10 @@ struct TaskList: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      try await watching.show(client, kinds: [.task, .node]) {
-        let tasks = try await client.allTasks(service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
-        let nodes = try await client.allNodes(options.callOptions)
-        return try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
-      }
+    try await watching.show(options, kinds: [.task, .node]) { client in
+      let tasks = try await client.allTasks(service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
+      let nodes = try await client.allNodes(options.callOptions)
+      return try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
     }
   }
 }

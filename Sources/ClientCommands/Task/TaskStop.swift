@@ -15,7 +15,7 @@ struct TaskStop: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let call = options.callOptions
-      var task = try await client.call { try await $0.getTask(.with { $0.id = id }, options: call) }.task
+      var task = try await client.task(id, call)
       let request = Warren_V1_EndRunRequest.with { $0.task = task.id }
       _ = try await client.call(needing: .commands) { try await $0.endRun(request, options: call) }
       if task.status.state != .pending {

@@ -18,9 +18,7 @@ struct VersionCommand: AsyncParsableCommand {
   func run() async throws {
     var fields: [String: Google_Protobuf_Value] = ["client": .init(stringValue: WarrenVersion.current)]
     if server {
-      let info = try await options.withClient { client in
-        try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }
-      }
+      let info = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }
       fields["server"] = .init(stringValue: info.version)
     }
     let text = "warren \(WarrenVersion.current)\n" + (fields["server"].map { "server \($0.stringValue)\n" } ?? "")

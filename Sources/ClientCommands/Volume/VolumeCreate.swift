@@ -30,9 +30,7 @@ struct VolumeCreate: AsyncParsableCommand {
       guard let split = option.firstIndex(of: "=") else { throw WarrenError(.invalidArgument, "an --opt has no =; write it as KEY=VALUE") }
       request.options[String(option[..<split])] = String(option[split...].dropFirst())
     }
-    let volume = try await options.withClient { [request] client in
-      try await client.call(needing: .volumes) { try await $0.createVolume(request, options: options.callOptions) }.volume
-    }
+    let volume = try await options.call(needing: .volumes) { try await $0.createVolume(request, options: $1) }.volume
     try format.print(volume, id: volume.id, text: "✓ Volume created: \(volume.name)\n  ID: \(volume.id)\n")
   }
 }

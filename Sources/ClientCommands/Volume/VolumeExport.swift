@@ -94,9 +94,7 @@ struct VolumeExport: AsyncParsableCommand {
       if bytes == renewedAt { continue }
       renewedAt = bytes
       // A renewal that fails only lets the lease expire, which the export then reports.
-      _ = try? await options.withClient { client in
-        try await client.call { try await $0.renewExport(.with { $0.leaseID = id }, options: options.callOptions) }
-      }
+      _ = try? await options.call { try await $0.renewExport(.with { $0.leaseID = id }, options: $1) }
     }
   }
 }

@@ -56,9 +56,8 @@ extension WarrenClient {
   func awaitUsers(of volumes: [String], _ options: GlobalOptions) async throws {
     let names = try await allVolumes(options.callOptions).volumes.filter { volumes.contains($0.name) }.flatMap(\.services)
     for name in Set(names).sorted() {
-      let service = try ClusterService(wire: try await service(name, options.callOptions))
-      try await ConvergenceWait(client: self, serviceID: service.id.rawValue, timeout: options.convergenceTimeout)
-        .wait(for: ServiceProgress(name: name, goal: .running(replicas: service.spec.mode.replicas)))
+      let service = try await service(name, options.callOptions)
+      try await wait(for: service, until: .running(replicas: ServiceSpec(wire: service.spec).mode.replicas), options)
     }
   }
 }

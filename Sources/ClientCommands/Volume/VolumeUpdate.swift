@@ -46,10 +46,7 @@ struct VolumeUpdate: AsyncParsableCommand {
     }
     let response = try await options.withClient { client in
       // An older leader would ignore the standby, and report success.
-      if standby.isWanted {
-        let nodes = try await client.allNodes(options.callOptions).map(ClusterNode.init(wire:))
-        try FeatureLevel.availability.require(ofManagersAmong: nodes)
-      }
+      if standby.isWanted { try await client.require(.availability, options.callOptions) }
       return try await client.call(needing: .safeguards) {
         try await $0.updateVolume(request, options: options.callOptions)
       }

@@ -18,7 +18,7 @@ struct ProjectImages {
     self.client = client
     self.project = project
     self.declared = declared
-    nodes = try await client.allNodes(project.options.callOptions).map { try ClusterNode(wire: $0) }
+    nodes = try await client.clusterNodes(project.options.callOptions)
     try FeatureLevel.commands.require(ofManagersAmong: nodes)
     deployed = try await project.deployed(withOrphans: true, client)
     inventory = await ImageInventory(of: nodes, client)
