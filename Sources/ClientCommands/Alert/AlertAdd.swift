@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -30,10 +29,7 @@ struct AlertAdd: AsyncParsableCommand {
   @Argument(help: "Its name, with which each message begins.") var name: String
   @Argument(help: "An http or https URL, or - to read it from standard input.") var url: String
   @Option(help: "The format of the messages (default: json).") var format: Format?
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("How long a condition must last before it is sent (default: 1m).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "How long a condition must last before it is sent (default: 1m).")
   var after: Duration?
   @Option(help: ArgumentHelp("Send only the conditions that affect this stack.", valueName: "name")) var stack: String?
   @Flag(help: "Send no conditions, but call the URL every minute while the cluster has a leader.") var heartbeat = false

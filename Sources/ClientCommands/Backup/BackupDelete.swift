@@ -18,7 +18,9 @@ struct BackupDelete: AsyncParsableCommand {
       $0.name = name
       $0.requestID = RequestRecord.ID.random().rawValue
     }
-    let answer = try await options.call(needing: .safeguards) { try await $0.deleteBackupDestination(request, options: $1) }
+    let answer = try await options.call(needing: .safeguards) {
+      try await $0.deleteBackupDestination(request, options: $1)
+    }
     let text = "✓ Backup destination deleted: \(name)\n  Its snapshots stay; add the repository again to use them.\n"
     try format.print(answer, id: name, text: text)
   }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterModel
-import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -13,10 +12,7 @@ struct DestinationOptions: ParsableArguments {
   var keep: String?
   @Option(help: ArgumentHelp("Cover only this stack's data, and the cluster's state.", valueName: "name"))
   var stack: String?
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("Longest time for which writers are frozen (default: 5s).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "Longest time for which writers are frozen (default: 5s).")
   var maxFreeze: Duration?
 
   var request: Warren_V1_PutBackupDestinationRequest {

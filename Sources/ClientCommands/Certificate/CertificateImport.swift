@@ -42,7 +42,7 @@ struct CertificateImport: AsyncParsableCommand {
     do { return Data(try InputFile.read(path == "-" ? nil : path, upTo: 128 << 10)) } catch {
       // Without the path: it may be the key itself.
       throw WarrenError.invalid(
-        "the file of \(option) cannot be read", String(cString: strerror(error.code)),
+        "the file of \(option) cannot be read", error.reason,
         "name a file, or - for standard input")
     }
   }

@@ -30,14 +30,9 @@ struct ClusterBackup: AsyncParsableCommand {
       return
     }
     let target = try NewFile(PathText.parse(file))
-    let backup: Backup
-    do {
-      backup = try await receive { try target.write($0) }
-      try target.finish()
-    } catch {
-      target.discard()
-      throw error
-    }
+    defer { target.discard() }
+    let backup = try await receive { try target.write($0) }
+    try target.finish()
     let header = backup.header
     // Without the keys, which are for the file only.
     let shown = Warren_V1_BackupHeader.with {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Manifests
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -25,9 +24,7 @@ struct ClusterJoinToken: AsyncParsableCommand {
 
   @Argument(help: "The role to join in: worker or manager.") var role: Role
   @Flag(help: "Make all earlier tokens of this role invalid.") var rotate = false
-  @Option(
-    parsing: .unconditional, help: ArgumentHelp("How long the token is valid (default: 24h).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "How long the token is valid (default: 24h).")
   var ttl: Duration?
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions

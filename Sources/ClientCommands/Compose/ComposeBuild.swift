@@ -31,10 +31,7 @@ struct ComposeBuild: AsyncParsableCommand {
     try await project.options.withClient { client in
       var builder = ImageBuilder(client: client, options: project.options)
       builder.flags = ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
-      for assignment in ProcessOptions.assignments(buildArg) {
-        let name = String(assignment.prefix { $0 != "=" })
-        builder.variables[name] = String(assignment.dropFirst(name.count + 1))
-      }
+      builder.variables = Dictionary(ProcessOptions.assignments(buildArg).map(\.keyAndValue)) { $1 }
       let nodes = try await client.clusterNodes(project.options.callOptions)
       for image in try await builder.build(chosen, nodes).values.sorted() { Terminal.note("✓ Image built: \(image)") }
     }

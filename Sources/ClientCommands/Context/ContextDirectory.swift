@@ -81,12 +81,7 @@ struct ContextDirectory {
   }
 
   private static func check(_ name: String) throws(WarrenError) {
-    let isPlain = name.utf8.allSatisfy { byte in
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"): true
-      default: [UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: ".")].contains(byte)
-      }
-    }
+    let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
     guard isPlain, !name.isEmpty, name.utf8.count <= 63, !name.hasPrefix("."), name != none else {
       throw WarrenError(
         .invalidArgument, "\(name.quoted) cannot be a context's name; use 1 to 63 letters, digits, '-', '_' and '.', and not \(none)")

@@ -18,8 +18,7 @@ struct ContextExport: AsyncParsableCommand {
 
   @Argument(help: "The file to write, which must not be there yet.", completion: .file()) var file: String
   @Option(help: ArgumentHelp("The name that the managers' logs show (default: the file's name).", valueName: "name")) var name: String?
-  @Option(
-    parsing: .unconditional, help: ArgumentHelp("How long it can be used (default: 90d).", valueName: "duration"), transform: DurationText.parse)
+  @Option(durationHelp: "How long it can be used (default: 90d).")
   var validity: Duration?
   @Option(help: ArgumentHelp("Address of a manager to write into it, several times (default: those of all managers).", valueName: "host:port"))
   var address: [String] = []
@@ -29,15 +28,10 @@ struct ContextExport: AsyncParsableCommand {
     let name = name ?? Self.name(of: file)
     for address in address { _ = try HostPort(manager: address) }
     let target = try NewFile(PathText.parse(file))
-    let context: AdminContext
-    do {
-      context = try await issued(to: name)
-      try target.write(try context.file())
-      try target.finish()
-    } catch {
-      target.discard()
-      throw error
-    }
+    defer { target.discard() }
+    let context = try await issued(to: name)
+    try target.write(try context.file())
+    try target.finish()
     Terminal.write(Self.text(context, file))
   }
 

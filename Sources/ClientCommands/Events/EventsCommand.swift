@@ -40,15 +40,13 @@ struct EventsCommand: AsyncParsableCommand {
     request.follow = follow
     request.kinds = kind.map(\.wire)
     if follow { Terminal.endWithReader() }
-    let output = format.output
-    let quiet = format.quiet
     let call = follow ? options.streamOptions : options.callOptions
     try await options.withClient { client in
       try await client.stream { [request] stub in
         try await stub.streamEvents(request, options: call) { response in
           for try await event in response.messages {
-            let text = quiet ? event.id + "\n" : Self.text(event)
-            try Terminal.show(Output.renderItem(event, text: text, format: output))
+            let text = format.quiet ? event.id + "\n" : Self.text(event)
+            try Terminal.show(Output.renderItem(event, text: text, format: format.output))
           }
         }
       }
@@ -57,10 +55,9 @@ struct EventsCommand: AsyncParsableCommand {
 
   /// `2026-03-01T09:00:00Z task web.1 running on edge-1 (3kq9…): message`.
   static func text(_ event: Warren_V1_Event) -> String {
-    let kind = "\(event.kind)".split(separator: ".").last.map(String.init) ?? ""
     let place = event.nodeID.isEmpty ? "" : " on \(event.nodeID)"
     let name = event.name.isEmpty ? event.id : "\(event.name) (\(event.id))"
     let message = event.message.isEmpty ? "" : ": \(event.message)"
-    return TextTable.singleLine("\(event.at.rfc3339) \(kind) \(name) \(event.action)\(place)\(message)") + "\n"
+    return TextTable.singleLine("\(event.at.rfc3339) \(event.kind) \(name) \(event.action)\(place)\(message)") + "\n"
   }
 }

@@ -30,7 +30,9 @@ struct ImageLoad: AsyncParsableCommand {
       }
       let loaded = try await options.withClient { try await $0.loadImages(archive, on: node, options.streamOptions) }
       images += loaded
-      if format.isText { for image in loaded { Terminal.line("✓ Image loaded\(node.isEmpty ? "" : " on \(node)"): \(image.reference)") } }
+      for image in loaded where format.isText {
+        Terminal.line("✓ Image loaded\(node.isEmpty ? "" : " on \(node)"): \(image.reference)")
+      }
     }
     if format.isText { return }
     try format.print(images, rows: images.map(ImageRow.init))

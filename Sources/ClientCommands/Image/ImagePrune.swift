@@ -13,7 +13,9 @@ struct ImagePrune: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let answer = try await options.call { try await $0.pruneImages(.with { $0.nodeID = place.node ?? "" }, options: $1) }
+    let answer = try await options.call {
+      try await $0.pruneImages(.with { $0.nodeID = place.node ?? "" }, options: $1)
+    }
     if format.quiet, format.output == .table { return answer.references.forEach { Terminal.line($0) } }
     let lines = answer.references.map { "✓ Image removed: \($0)" } + ["Freed: \(ByteCount.text(answer.freedBytes))"]
     Terminal.write(try Output.render(answer, text: lines.map { $0 + "\n" }.joined(), format: format.output))

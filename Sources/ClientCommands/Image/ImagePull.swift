@@ -25,7 +25,8 @@ struct ImagePull: AsyncParsableCommand {
       }
     }
     guard let pulled else { throw WarrenError(.internalError, "the pull of \(image) ended without a result; see the daemon's log") }
-    try format.print(pulled, id: pulled.reference, text: "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n")
+    let text = "✓ Image pulled: \(pulled.reference)\n  Digest: \(pulled.digest)\n"
+    try format.print(pulled, id: pulled.reference, text: text)
   }
 
   static func follow(_ response: StreamingClientResponse<Warren_V1_PullImageProgress>, name: String) async throws -> Warren_V1_Image? {

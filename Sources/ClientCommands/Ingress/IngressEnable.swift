@@ -82,7 +82,7 @@ struct IngressEnable: AsyncParsableCommand {
     let bytes: [UInt8]
     // More than the manager accepts, so that it never takes a truncated file.
     do { bytes = try InputFile.read(path, upTo: 1 << 20) } catch {
-      throw .invalid(what, String(cString: strerror(error.code)), "name a PEM file")
+      throw .invalid(what, error.reason, "name a PEM file")
     }
     if bytes.isEmpty { throw .invalid(what, "the file is empty", "name a PEM file") }
     return String(decoding: bytes, as: UTF8.self)

@@ -63,7 +63,8 @@ struct LocalFileSender {
   /// - Returns: the notes to print.
   private func update(_ copy: LocalCopy, isDryRun: Bool) async throws -> [String] {
     for part in copy.parts where part.useLocal && !part.hasContent {
-      Terminal.warn("\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
+      Terminal.warn(
+        "\(part.path.origin.path) is missing or empty here, so --use-local leaves the cluster's files alone")
     }
     if copy.roots.isEmpty { return [] }
     // After a failover the local files are the outdated data, not changes to it.

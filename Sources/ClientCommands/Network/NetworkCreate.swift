@@ -21,9 +21,11 @@ struct NetworkCreate: AsyncParsableCommand {
     try ClusterNetwork.validate(name: name)
     let request = Warren_V1_CreateNetworkRequest.with {
       ($0.name, $0.internal, $0.requestID) = (name, isInternal, RequestRecord.ID.random().rawValue)
-      $0.labels = Dictionary(label.map { ($0.key, $0.value) }) { $1 }
+      $0.labels = label.byKey
     }
-    let network = try await options.call(needing: .networks) { try await $0.createNetwork(request, options: $1) }.network
+    let network = try await options.call(needing: .networks) {
+      try await $0.createNetwork(request, options: $1)
+    }.network
     try format.print(network, id: network.id, text: "✓ Network created: \(network.name)\n  ID: \(network.id)\n")
   }
 }

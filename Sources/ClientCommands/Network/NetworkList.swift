@@ -20,7 +20,8 @@ struct NetworkList: AsyncParsableCommand {
 
     var cells: [String] {
       let services = network.services.count > 5 ? "\(network.services.count) services" : network.services.joined(separator: ",")
-      return [network.name, network.internal ? "yes" : "no", services.orDash, network.id, TimeText.age(of: network.meta.createdAt)]
+      let age = TimeText.age(of: network.meta.createdAt)
+      return [network.name, network.internal ? "yes" : "no", services.orDash, network.id, age]
     }
   }
 

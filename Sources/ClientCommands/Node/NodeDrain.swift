@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Manifests
 import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
@@ -16,10 +15,7 @@ struct NodeDrain: AsyncParsableCommand {
         + "Ctrl-C cancels it only while volumes move."))
 
   @Argument(help: "Id of the node.", completion: .nodeNames) var id: String
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("Stop the remaining tasks after this time, replaced or not; 0 for at once (default: 5m).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "Stop the remaining tasks after this time, replaced or not; 0 for at once (default: 5m).")
   var deadline: Duration?
   @Flag(help: "First move its volumes to other nodes. Without this, tasks whose data is here stay and keep running.") var moveVolumes = false
   @OptionGroup var options: GlobalOptions

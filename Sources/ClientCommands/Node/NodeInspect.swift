@@ -15,7 +15,10 @@ struct NodeInspect: AsyncParsableCommand {
   func run() async throws {
     let node = try await options.withClient { try await $0.node(id, options.callOptions) }
     let row = NodeRow(node: node).cells
-    let head = [("ID", node.id), ("Role", row[1]), ("Status", row[2]), ("CPU", row[3]), ("Memory", row[4]), ("Message", node.explanation)]
+    let head = [
+      ("ID", node.id), ("Role", row[1]), ("Status", row[2]), ("CPU", row[3]), ("Memory", row[4]),
+      ("Message", node.explanation),
+    ]
     try format.print(node, id: node.id, head: head)
   }
 }

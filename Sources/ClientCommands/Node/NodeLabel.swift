@@ -23,7 +23,7 @@ struct NodeLabel: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_UpdateNodeRequest()
     request.id = id
-    request.labels = Dictionary(labels.map { ($0.key, $0.value) }) { $1 }
+    request.labels = labels.byKey
     request.removedLabels = remove
     let node = try await options.call { try await $0.updateNode(request, options: $1) }.node
     let lines = node.labels.sorted { $0.key < $1.key }.map { "  \($0.key)=\($0.value)\n" }.joined()

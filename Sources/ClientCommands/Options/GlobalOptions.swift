@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Manifests
 import ProgramSupport
 
 /// What every command that talks to a cluster takes.
@@ -22,9 +21,7 @@ struct GlobalOptions: ParsableArguments {
   @Flag(help: "Read from this manager without a quorum. The answer may be out of date.") var stale = false
 
   @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("Give up after this long, for example 30s or 5m (default: 10m when waiting for a service, else 1m).", valueName: "duration"),
-    transform: DurationText.parse)
+    durationHelp: "Give up after this long, for example 30s or 5m (default: 10m when waiting for a service, else 1m).")
   var timeout: Duration?
 
   func validate() throws {

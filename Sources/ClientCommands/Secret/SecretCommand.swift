@@ -15,7 +15,7 @@ extension SecretNoun {
   }
 
   /// `Secret`, `Config`.
-  static var title: String { kind.noun.prefix(1).uppercased() + kind.noun.dropFirst() }
+  static var title: String { kind.noun.capitalizedFirst }
 }
 
 struct SecretCommand: SecretNoun {

@@ -27,7 +27,7 @@ struct SecretCreate<Noun: SecretNoun>: AsyncParsableCommand {
     let request = try Warren_V1_CreateSecretRequest.with {
       ($0.kind, $0.name, $0.noOffline) = (Noun.kind.wire, name, noOffline)
       $0.data = try SecretInput.read(file, for: Noun.kind)
-      $0.labels = Dictionary(label.map { ($0.key, $0.value) }) { $1 }
+      $0.labels = label.byKey
       $0.requestID = RequestRecord.ID.random().rawValue
     }
     let secret = try await options.call(needing: .secrets) { try await $0.createSecret(request, options: $1) }.secret

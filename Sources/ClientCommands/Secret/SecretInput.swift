@@ -14,7 +14,7 @@ enum SecretInput {
       // Without the path: it may be the value, given in the wrong place.
       throw WarrenError(
         .invalidArgument,
-        "the file for the \(kind.noun) cannot be read; \(String(cString: strerror(error.code))); name a file, or - for standard input")
+        "the file for the \(kind.noun) cannot be read; \(error.reason); name a file, or - for standard input")
     }
     try kind.validate(size: bytes.count)
     // Most likely a command that failed, or a variable that is not set.

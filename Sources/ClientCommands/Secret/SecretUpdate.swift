@@ -36,7 +36,7 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
       ($0.kind, $0.name, $0.removedLabels) = (Noun.kind.wire, name, labelRm)
       if let file { $0.data = try SecretInput.read(file, for: Noun.kind) }
       if let offline { $0.noOffline = !offline }
-      $0.labels = Dictionary(labelAdd.map { ($0.key, $0.value) }) { $1 }
+      $0.labels = labelAdd.byKey
       $0.requestID = RequestRecord.ID.random().rawValue
     }
     try await options.withClient { client in

@@ -48,17 +48,12 @@ struct ExecSession: Sendable {
     start.user = user
     start.workingDirectory = workdir
     start.tty = tty
-    if tty, let size = Self.terminalSize() { start.size = size }
+    if tty, let size = Self.terminalSize { start.size = size }
     return start
   }
 
-  private static func terminalSize() -> Warren_V1_TerminalSize? {
-    Terminal.size(of: .output).map { size in
-      .with {
-        $0.columns = UInt32(size.columns)
-        $0.rows = UInt32(size.rows)
-      }
-    }
+  static var terminalSize: Warren_V1_TerminalSize? {
+    Terminal.size(of: .output).map { TerminalSize(columns: UInt32($0.columns), rows: UInt32($0.rows)).wire }
   }
 
   /// Input and window sizes.
@@ -67,7 +62,7 @@ struct ExecSession: Sendable {
       if tty {
         group.addTask {
           for await _ in await UnixSignalsSequence(trapping: .sigwinch) {
-            if let size = Self.terminalSize() { try await writer.write(.with { $0.resize = size }) }
+            if let size = Self.terminalSize { try await writer.write(.with { $0.resize = size }) }
           }
         }
       }

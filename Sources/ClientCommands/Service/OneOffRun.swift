@@ -56,7 +56,7 @@ struct OneOffRun {
     var request = Warren_V1_StartRunRequest()
     do {
       request.overrides = try overrides().wire
-      request.ports = try publish.map { try RunText.port($0).wire }
+      request.ports = try publish.map { try PortText.parse($0).wire }
     } catch let error as ValueError {
       throw WarrenError(.invalidArgument, "\(error)")
     }
@@ -73,12 +73,10 @@ struct OneOffRun {
   private func overrides() throws -> ContainerSpec {
     var container = ContainerSpec(image: "")
     container.args = command
-    container.entrypoint = try entrypoint.map(RunText.entrypoint)
+    container.entrypoint = try entrypoint.map(ShellWords.split)
     container.user = user
     container.workingDirectory = workdir
-    let inherited = ProcessInfo.processInfo.environment
-    container.env = try env.compactMap { text in text.contains("=") ? text : inherited[text].map { "\(text)=\($0)" } }
-      .map(KeyValue.parseEnvironment)
+    container.env = try ProcessOptions.assignments(env).map(KeyValue.parseEnvironment)
     for label in try labels.map(KeyValue.parseLabel) { container.labels[label.key] = label.value }
     for text in volumes {
       var mount = try RunText.mount(text) { URL(fileURLWithPath: $0).standardizedFileURL.path }

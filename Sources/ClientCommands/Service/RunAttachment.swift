@@ -67,21 +67,17 @@ struct RunAttachment {
     return WarrenError(.cancelled, "interrupted three times; \(watch.first.displayName) is being stopped")
   }
 
-  private static var terminalSize: Warren_V1_TerminalSize? {
-    Terminal.size(of: .output).map { TerminalSize(columns: UInt32($0.columns), rows: UInt32($0.rows)).wire }
-  }
-
   /// Until the call ends.
   @Sendable private func send(to writer: RPCWriter<Warren_V1_ExecRequest>) async throws {
     var start = Warren_V1_ExecRequest()
     start.start.task = watch.first.id
-    if tty, let size = Self.terminalSize { start.start.size = size }
+    if tty, let size = ExecSession.terminalSize { start.start.size = size }
     try await writer.write(start)
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask { try await sendInput(to: writer) }
       group.addTask {
         for await _ in await UnixSignalsSequence(trapping: .sigwinch) where tty {
-          if let size = Self.terminalSize { try await writer.write(.with { $0.resize = size }) }
+          if let size = ExecSession.terminalSize { try await writer.write(.with { $0.resize = size }) }
         }
       }
       group.addTask {

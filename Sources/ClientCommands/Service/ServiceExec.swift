@@ -25,7 +25,7 @@ struct ServiceExec: AsyncParsableCommand {
   @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
   @Argument(parsing: .captureForPassthrough, help: "The command and its arguments.") var command: [String] = []
 
-  var arguments: [String] { command.first == "--" ? Array(command.dropFirst()) : command }
+  var arguments: [String] { Array(command.trimmingPrefix(["--"])) }
 
   func validate() throws {
     // Not in a transform: ArgumentParser repeats the whole value that one refuses.
@@ -39,8 +39,7 @@ struct ServiceExec: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let terminal = Terminal.Stream.input.isTerminal && Terminal.Stream.output.isTerminal
-    let automatic = !plain && !interactive && !tty && terminal
+    let automatic = !plain && !interactive && !tty && Terminal.isInteractive
     if tty, !Terminal.Stream.input.isTerminal { throw WarrenError(.invalidArgument, "standard input is no terminal; leave -t out") }
     var session = ExecSession(service: name, command: arguments)
     session.choice = task.map(TaskChoice.task) ?? .any

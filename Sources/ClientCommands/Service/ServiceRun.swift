@@ -41,7 +41,7 @@ struct ServiceRun: AsyncParsableCommand {
 
   func run() async throws {
     var run = OneOffRun(service: name, options: options)
-    run.command = command.first == "--" ? Array(command.dropFirst()) : command
+    run.command = Array(command.trimmingPrefix(["--"]))
     run.entrypoint = entrypoint
     run.env = env
     run.labels = label
@@ -52,7 +52,7 @@ struct ServiceRun: AsyncParsableCommand {
     run.servicePorts = servicePorts
     run.detach = detach
     run.removes = removes
-    run.tty = !noTTY && !detach && Terminal.Stream.input.isTerminal && Terminal.Stream.output.isTerminal
+    run.tty = !noTTY && !detach && Terminal.isInteractive
     throw ExitCode(try await options.withClient(run.run))
   }
 }

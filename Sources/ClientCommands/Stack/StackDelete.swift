@@ -50,7 +50,7 @@ struct StackDelete: AsyncParsableCommand {
   }
 
   private func report(_ name: String, as text: String? = nil) throws {
-    let message = Google_Protobuf_Struct(fields: ["name": .init(stringValue: name)])
+    let message = Google_Protobuf_Struct(texts: ["name": name])
     try format.print(message, id: name, text: text ?? "✓ Stack deleted: \(name)\n")
   }
 }

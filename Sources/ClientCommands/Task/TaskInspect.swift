@@ -16,8 +16,8 @@ struct TaskInspect: AsyncParsableCommand {
     let task = try await options.withClient { try await $0.task(id, options.callOptions) }
     let exit = task.status.hasLastExit ? "\(task.status.lastExit.code) (\(task.status.lastExit.reason))" : ""
     let head = [
-      ("Name", task.displayName), ("ID", task.id), ("Node", task.nodeID), ("State", task.status.words), ("Address", task.status.address),
-      ("Last exit", exit),
+      ("Name", task.displayName), ("ID", task.id), ("Node", task.nodeID), ("State", task.status.words),
+      ("Address", task.status.address), ("Last exit", exit),
     ]
     try format.print(task, id: task.id, head: head)
   }

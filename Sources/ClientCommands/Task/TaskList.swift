@@ -16,7 +16,8 @@ struct TaskList: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [.task, .node]) { client in
-      let tasks = try await client.allTasks(service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
+      let tasks = try await client.allTasks(
+        service: service ?? "", node: node ?? "", currentOnly: !all, options.callOptions)
       let nodes = try await client.allNodes(options.callOptions)
       return try format.render(tasks, rows: TaskRow.rows(tasks, nodes: nodes))
     }

@@ -13,8 +13,8 @@ struct TaskRow: ListDisplayable {
   var cells: [String] {
     let status = task.status
     return [
-      task.id, task.displayName, task.nodeID.orDash, status.stateWords, TimeText.age(of: status.since), "\(status.attempt)",
-      status.address.orDash,
+      task.id, task.displayName, task.nodeID.orDash, status.stateWords, TimeText.age(of: status.since),
+      "\(status.attempt)", status.address.orDash,
       ([occasion, explanation, networkNote, copyNote] + status.warnings.suffix(2))
         .filter { !$0.isEmpty }.joined(separator: "; "),
     ]

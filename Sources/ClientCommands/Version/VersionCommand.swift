@@ -16,12 +16,11 @@ struct VersionCommand: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    var fields: [String: Google_Protobuf_Value] = ["client": .init(stringValue: WarrenVersion.current)]
+    var fields = ["client": WarrenVersion.current]
     if server {
-      let info = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }
-      fields["server"] = .init(stringValue: info.version)
+      fields["server"] = try await options.call { try await $0.getClusterInfo(.init(), options: $1) }.version
     }
-    let text = "warren \(WarrenVersion.current)\n" + (fields["server"].map { "server \($0.stringValue)\n" } ?? "")
-    Terminal.write(try Output.render(Google_Protobuf_Struct(fields: fields), text: text, format: format.output))
+    let text = "warren \(WarrenVersion.current)\n" + (fields["server"].map { "server \($0)\n" } ?? "")
+    Terminal.write(try Output.render(Google_Protobuf_Struct(texts: fields), text: text, format: format.output))
   }
 }

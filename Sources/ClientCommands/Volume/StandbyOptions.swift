@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterModel
-import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -12,22 +11,13 @@ struct StandbyOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp("The node for the copy (default, or '': one where its services may run).", valueName: "node"))
   var standbyNode: String?
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("How often changes are copied (default: 1m).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "How often changes are copied (default: 1m).")
   var every: Duration?
   @Option(help: ArgumentHelp("With auto, the standby takes over unattended (default: manual).", valueName: "mode"))
   var failover: Failover?
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("An older standby never takes over unattended (default: 15m).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "An older standby never takes over unattended (default: 15m).")
   var maxLoss: Duration?
-  @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp("How long a copy may freeze the writers (default: 5s).", valueName: "duration"),
-    transform: DurationText.parse)
+  @Option(durationHelp: "How long a copy may freeze the writers (default: 5s).")
   var maxFreeze: Duration?
   @Flag(help: "End the standby. Its copy goes to the trash.") var noStandby = false
   @Flag(help: "With --no-standby: also while the volume's node is down.") var force = false

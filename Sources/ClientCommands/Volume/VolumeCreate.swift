@@ -23,12 +23,14 @@ struct VolumeCreate: AsyncParsableCommand {
   func run() async throws {
     var request = Warren_V1_CreateVolumeRequest.with {
       ($0.name, $0.nodeID, $0.driver, $0.requestID) = (name, node, driver, RequestRecord.ID.random().rawValue)
-      $0.labels = Dictionary(label.map { ($0.key, $0.value) }) { $1 }
+      $0.labels = label.byKey
     }
     for option in opt {
       // Its text is not repeated: it may hold a password.
-      guard let split = option.firstIndex(of: "=") else { throw WarrenError(.invalidArgument, "an --opt has no =; write it as KEY=VALUE") }
-      request.options[String(option[..<split])] = String(option[split...].dropFirst())
+      guard option.contains("=") else {
+        throw WarrenError(.invalidArgument, "an --opt has no =; write it as KEY=VALUE")
+      }
+      request.options[option.keyAndValue.key] = option.keyAndValue.value
     }
     let volume = try await options.call(needing: .volumes) { try await $0.createVolume(request, options: $1) }.volume
     try format.print(volume, id: volume.id, text: "✓ Volume created: \(volume.name)\n  ID: \(volume.id)\n")

@@ -1,6 +1,5 @@
 package import ArgumentParser
 package import ClusterModel
-import Glibc
 import Manifests
 
 /// The files with the credentials of a backup repository.
@@ -53,7 +52,7 @@ package struct RepositoryOptions: ParsableArguments {
     guard let path else { return "" }
     let bytes: [UInt8]
     do { bytes = try InputFile.read(path == "-" ? nil : path, upTo: mostBytes + 1) } catch {
-      throw WarrenError.invalid("cannot read \(path)", String(cString: strerror(error.code)), "check the path")
+      throw WarrenError.invalid("cannot read \(path)", error.reason, "check the path")
     }
     guard bytes.count <= mostBytes, !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else {
       throw WarrenError.invalid("cannot use \(path)", "it is not UTF-8 text of at most 64 KiB", "check the file")

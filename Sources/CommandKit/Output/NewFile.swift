@@ -1,5 +1,6 @@
 package import ClusterModel
 import Glibc
+import Manifests
 import NIOConcurrencyHelpers
 
 /// A file that is not there before it is whole: readable by its owner only, on the disk when `finish` returns, and never in the place of
@@ -31,7 +32,7 @@ package final class NewFile: Sendable {
     // Left by one that was killed.
     unlink(temporary)
     // Without a name nothing of it, and of the keys in it, outlives this process, whatever ends that. Not every file system has such files.
-    var descriptor = open(Self.directory(of: path), Self.nameless | O_DIRECTORY | O_WRONLY | O_CLOEXEC, 0o600)
+    var descriptor = open(ApplyFiles.directory(of: path), Self.nameless | O_DIRECTORY | O_WRONLY | O_CLOEXEC, 0o600)
     // Its name comes through /proc: without that it could never get one.
     if descriptor >= 0, access("\(openFiles)/\(descriptor)", F_OK) != 0 {
       Glibc.close(descriptor)
@@ -71,7 +72,7 @@ package final class NewFile: Sendable {
       guard rename(temporary, path) == 0 else { throw Self.failure(path) }
     }
     close()
-    let directory = Self.directory(of: path)
+    let directory = ApplyFiles.directory(of: path)
     let parent = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard parent >= 0 else { throw Self.failure(directory) }
     defer { Glibc.close(parent) }
@@ -89,10 +90,6 @@ package final class NewFile: Sendable {
       if state.descriptor >= 0 { Glibc.close(state.descriptor) }
       state.descriptor = -1
     }
-  }
-
-  private static func directory(of path: String) -> String {
-    path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
   }
 
   private static func taken(_ path: String) -> WarrenError {

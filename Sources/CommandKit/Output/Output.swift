@@ -82,3 +82,7 @@ package enum Output {
     return Node.Scalar(scalar.string, scalar.tag, .any)
   }
 }
+
+extension Google_Protobuf_Struct {
+  package init(texts: [String: String]) { self.init(fields: texts.mapValues { .init(stringValue: $0) }) }
+}

@@ -20,6 +20,8 @@ package enum Terminal {
     }
   }
 
+  package static var isInteractive: Bool { Stream.input.isTerminal && Stream.output.isTerminal }
+
   /// The error that standard output was given up for; 0 before.
   private static let failure = Atomic<Int32>(0)
 

@@ -6,18 +6,14 @@ enum ComposeBackup {
 
   /// Of a mount or a volume. It also refuses the unknown keys of their `x-warren`.
   static func policy(of owner: DocumentValue) throws -> BackupPolicy? {
-    guard owner.isMapping, let fields = try owner.entriesByKey()["x-warren"]?.value.fields() else { return nil }
-    let known = [key, ComposeStandby.key]
-    if let other = fields.first(where: { !known.contains($0.key) }) { throw DocumentError.unknown(other, known) }
-    return try fields.first { $0.key == key }.map { try policy($0.value) }
+    guard owner.isMapping, let settings = try owner.entriesByKey()["x-warren"]?.value else { return nil }
+    try settings.requireKeys(among: [key, ComposeStandby.key])
+    return try settings.field(key).map { try policy($0) }
   }
 
   static func policy(_ value: DocumentValue) throws -> BackupPolicy {
     guard value.isMapping else { return BackupPolicy(try value.flag() ? .copy : .off) }
-    let known = ["live", "command"]
-    if let other = try value.fields().first(where: { !known.contains($0.key) }) {
-      throw DocumentError.unknown(other, known)
-    }
+    try value.requireKeys(among: ["live", "command"])
     let isLive = try value.field("live")?.flag() == true
     guard let command = try value.field("command") else { return BackupPolicy(isLive ? .live : .copy) }
     if isLive { throw value.error("a backup is either live or the output of a command; leave one of the two out") }

@@ -37,9 +37,8 @@ final class ComposeLoader {
 
   /// https://github.com/compose-spec/compose-spec/blob/main/14-include.md
   private func include(_ item: DocumentValue, in scope: ComposeScope) throws -> DocumentValue? {
-    let keys = ["path", "project_directory", "env_file"]
     let fields = item.isMapping ? item : nil
-    if let other = try fields?.fields().first(where: { !keys.contains($0.key) }) { throw DocumentError.unknown(other, keys) }
+    try fields?.requireKeys(among: ["path", "project_directory", "env_file"])
     guard let files = try (fields == nil ? item : item.field("path"))?.listOrOne(), let first = try files.first?.path() else {
       throw item.error("an include has no path; give one with path: FILE")
     }

@@ -52,7 +52,7 @@ struct ComposePort {
       return kept
     }
     // As in Swarm for a stack. 'warren apply' has always published on the task's node.
-    for index in ports.indices { ports[index].isMesh = isWildcard && isMesh ?? (reading.set.stack != nil) }
+    for index in ports.indices { ports[index].isMesh = isWildcard && isMesh ?? reading.isStack }
     return ports
   }
 

@@ -7,7 +7,7 @@ extension ComposeService {
 
   /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
   mutating func readExtension(of service: DocumentValue) throws {
-    guard let entries = try service.entries().first(where: { $0.key == "x-warren" })?.value.fields() else { return }
+    guard let entries = try service.entriesByKey()["x-warren"]?.value.fields() else { return }
     if let standby = entries.first(where: { $0.key == ComposeStandby.key }) {
       throw DocumentError(standby.keyPlace, "a standby belongs to data; set it in x-warren of a volume or a mount")
     }

@@ -99,7 +99,7 @@ extension ComposeService {
     guard spec.task.network == .bridge else { return [] }
     // Outside a stack all services share one network, in which a host name such as localhost must not take another's place.
     let hostname = spec.task.container.hostname
-    let hostnames = reading.set.stack != nil && siblings.namesByKey[hostname] == nil ? [hostname] : []
+    let hostnames = reading.isStack && siblings.namesByKey[hostname] == nil ? [hostname] : []
     let names = [key, containerName] + hostnames + siblings.linkAliases[key, default: []].sorted()
     return names.filter { $0.lowercased() != spec.name.lowercased() && (try? TaskSpec.validate(alias: $0)) != nil }.keepingLast { $0.lowercased() }
   }

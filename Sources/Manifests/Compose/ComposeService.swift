@@ -67,7 +67,7 @@ struct ComposeService {
       options.memorySwapBytes = 0
       if let value = try entry.value.field("memswap_limit") { reading.note(value, "has no effect without mem_limit") }
     }
-    if reading.set.stack != nil, try entry.value.entries().first(where: { $0.key == "x-warren-host-socket" })?.value.flag() != true {
+    if reading.isStack, try entry.value.entriesByKey()["x-warren-host-socket"]?.value.flag() != true {
       try replaceDockerSocket(in: entry.value)
     }
   }

@@ -1,6 +1,6 @@
 /// Splits a line into words as a shell does: quotes and backslashes keep blanks together; nothing is expanded.
-enum ShellWords {
-  static func split(_ line: String) throws(ValueError) -> [String] {
+package enum ShellWords {
+  package static func split(_ line: String) throws(ValueError) -> [String] {
     var words: [String] = []
     var word: String?
     var quote: Character?

@@ -30,7 +30,7 @@ package enum ApplyFiles {
     do { bytes = try InputFile.read(path == "-" ? nil : path, upTo: mostBytes + 1) } catch {
       if error.code == ENOENT { return nil }
       if error.code == EISDIR { throw WarrenError(.invalidArgument, "\(name) is a directory; name a file") }
-      throw WarrenError(.invalidArgument, "\(name) cannot be read; \(String(cString: strerror(error.code))); look at its permissions")
+      throw WarrenError(.invalidArgument, "\(name) cannot be read; \(error.reason); look at its permissions")
     }
     if bytes.count <= mostBytes { return bytes }
     throw WarrenError(.invalidArgument, "\(name) is too large; at most \(ByteCount.text(Int64(mostBytes))) are read; divide it")
@@ -47,7 +47,7 @@ package enum ApplyFiles {
   }
 
   /// Not `NSString.deletingLastPathComponent`, which traps on a path of one character, such as `-`.
-  static func directory(of path: String) -> String {
+  package static func directory(of path: String) -> String {
     guard let slash = path.lastIndex(of: "/") else { return "." }
     return slash == path.startIndex ? "/" : String(path[..<slash])
   }

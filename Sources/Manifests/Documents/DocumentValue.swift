@@ -107,8 +107,7 @@ struct DocumentValue {
     }
     return try list().map { value in
       let text = try value.text()
-      guard let separator = text.firstIndex(of: "=") else { return (text, nil, value.place) }
-      return (String(text[..<separator]), String(text[text.index(after: separator)...]), value.place)
+      return (text.keyAndValue.key, text.contains("=") ? text.keyAndValue.value : nil, value.place)
     }
   }
 
@@ -124,6 +123,10 @@ struct DocumentValue {
 
   /// The entries that say something, without Compose's `x-` extensions. Null has none.
   func fields() throws -> [Entry] { isNull ? [] : try entries().filter { !$0.key.hasPrefix("x-") && !$0.value.isNull } }
+
+  func requireKeys(among known: [String]) throws {
+    for field in try fields() where !known.contains(field.key) { throw DocumentError.unknown(field, known) }
+  }
 
   func field(_ key: String) throws -> DocumentValue? { try fields().first { $0.key == key }?.value }
 

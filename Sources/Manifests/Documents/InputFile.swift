@@ -3,7 +3,9 @@ import Glibc
 package enum InputFile {
   package struct Failure: Error {
     /// An `errno`.
-    package let code: Int32
+    let code: Int32
+
+    package var reason: String { String(cString: strerror(code)) }
   }
 
   /// Reads a file, and stops early once it has `limit` bytes or more: it may be endless.

@@ -16,7 +16,7 @@ extension ServiceField {
       .arguments { words in { $0.task.container.args = words } }),
     list(
       "env", "key=value", "Set an environment variable.", \.task.container.env, KeyValue.parseEnvironment,
-      identityName: "key", identity: { String($0.prefix { $0 != "=" }) }
+      identityName: "key", identity: { $0.keyAndValue.key }
     ).with { ($0.shortName, $0.traits, $0.pairName) = ("e", [.sensitive], "environment variable") },
     list("label", "key=value", "Label the service.", \.labelPairs, KeyValue.parseLabel, identityName: "key", identity: { $0.key })
       .with { ($0.shortName, $0.pairName) = ("l", "label") },

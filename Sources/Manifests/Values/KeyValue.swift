@@ -20,9 +20,9 @@ package enum KeyValue {
 
   /// - Parameter shown: what errors name it by, if not all of it.
   static func split(_ text: String, shown: String? = nil, what: String, example: String) throws -> (key: String, value: String) {
-    guard let index = text.firstIndex(of: "="), index != text.startIndex else {
+    guard text.contains("="), text.first != "=" else {
       throw ValueError("'\(shown ?? text)' is not \(what): it must be KEY=VALUE, for example \(example)")
     }
-    return (String(text[..<index]), String(text[text.index(after: index)...]))
+    return text.keyAndValue
   }
 }

@@ -3,7 +3,7 @@ package import ClusterModel
 /// `--publish [[IP:]HOST:]CONTAINER[/tcp|/udp][,mode=mesh|host]`; an IPv6 address goes in brackets. Without a host port, or with 0, a
 /// manager assigns one.
 package enum PortText {
-  static func parse(_ text: String) throws -> PublishedPort {
+  package static func parse(_ text: String) throws -> PublishedPort {
     let parts = text.split(separator: ",", omittingEmptySubsequences: false)
     var port = try parseMapping(String(parts[0]))
     for option in parts.dropFirst() {

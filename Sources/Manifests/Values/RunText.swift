@@ -2,10 +2,6 @@ package import ClusterModel
 
 /// The values of the options of `run`, as `docker compose run` takes them.
 package enum RunText {
-  package static func entrypoint(_ text: String) throws -> [String] { try ShellWords.split(text) }
-
-  package static func port(_ text: String) throws -> PublishedPort { try PortText.parse(text) }
-
   /// `[SOURCE:]TARGET[:OPTIONS]`.
   /// - Parameter absolute: resolves a relative path.
   package static func mount(_ text: String, absolute: (String) -> String) throws -> Mount {

@@ -24,9 +24,6 @@ enum DoctorReport {
   }
 
   private static func message(_ check: DoctorCheck) -> Google_Protobuf_Struct {
-    Google_Protobuf_Struct(fields: [
-      "name": .init(stringValue: check.name), "outcome": .init(stringValue: check.outcome.rawValue), "detail": .init(stringValue: check.detail),
-      "fix": .init(stringValue: check.fix),
-    ])
+    .init(texts: ["name": check.name, "outcome": check.outcome.rawValue, "detail": check.detail, "fix": check.fix])
   }
 }

@@ -18,9 +18,7 @@ struct LeaveCommand: AsyncParsableCommand {
   var dataDir = "/var/lib/warren"
   @Flag(help: "Do not drain, and leave even without a daemon, a manager or a remaining quorum.")
   var force = false
-  @Option(
-    parsing: .unconditional, help: ArgumentHelp("How long to wait for the drain (default: 5m).", valueName: "duration"), transform: DurationText.parse
-  )
+  @Option(durationHelp: "How long to wait for the drain (default: 5m).")
   var timeout: Duration?
 
   func run() async throws {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterModel
 import CommandKit
-import Manifests
 import NodeDaemon
 
 /// What a manager's daemon takes, which may run containers too.
@@ -23,10 +22,8 @@ struct DaemonOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Unix socket to serve the API on (default: /run/warren/warren.sock).", valueName: "path"), completion: .file())
   var socket: String?
   @Option(
-    parsing: .unconditional,
-    help: ArgumentHelp(
-      "Time without a heartbeat after which a node's tasks are replaced; the same on all managers (default: 10s).", valueName: "duration"),
-    transform: DurationText.parse)
+    durationHelp:
+      "Time without a heartbeat after which a node's tasks are replaced; the same on all managers (default: 10s).")
   var nodeDown: Duration?
   @Option(
     help: ArgumentHelp(

@@ -51,7 +51,7 @@ struct NodeOptions: ParsableArguments {
   var invocation: DaemonInvocation {
     var settings = DaemonSettings.empty
     (settings.nanoCPUs, settings.memoryBytes) = (cpu, memory)
-    settings.labels = label.isEmpty ? nil : Dictionary(label.map { ($0.key, $0.value) }) { $1 }
+    settings.labels = label.isEmpty ? nil : label.byKey
     (settings.containerdAddress, settings.containerdNamespace) = (containerdAddress, containerdNamespace)
     (settings.cniPaths, settings.subnet, settings.bridge) = (cniPath.isEmpty ? nil : cniPath, cniSubnet, bridge)
     (settings.nameServers, settings.metricsAddress, settings.drainsOnStop) = (dns.isEmpty ? nil : dns, metricsAddr, drain)

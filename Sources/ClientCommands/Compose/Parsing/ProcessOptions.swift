@@ -17,7 +17,7 @@ struct ProcessOptions: ParsableArguments {
   @Flag(name: .shortAndLong, help: .hidden) var tty = false
 
   /// Only between two terminals: it would change the bytes of a dump that is redirected.
-  var usesTerminal: Bool { !noTty && Terminal.Stream.input.isTerminal && Terminal.Stream.output.isTerminal }
+  var usesTerminal: Bool { !noTty && Terminal.isInteractive }
 
   /// A name alone takes its value from this process, or is left out.
   static func assignments(_ texts: [String]) -> [String] {

@@ -11,7 +11,7 @@ struct ProjectWatch: Sendable {
 
   /// It outlasts a restart of the daemon.
   /// - Parameter goesOn: is told what there is, and ends the watch early by returning false.
-  func run(_ goesOn: ([ProjectContainer]) async throws -> Bool = { _ in true }) async throws {
+  func run(_ goesOn: ([ProjectContainer]) async throws -> Bool) async throws {
     let ids = Set(services.map(\.id))
     var answeredAt = ContinuousClock.now
     while true {

@@ -46,7 +46,3 @@ enum RecordFormat {
     }
   }
 }
-
-extension Google_Protobuf_Struct {
-  init(texts: [String: String]) { self.init(fields: texts.mapValues { .init(stringValue: $0) }) }
-}
