@@ -331,7 +331,7 @@ let package = Package(
       [
         "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto, .logging,
         .nioConcurrency, .nioSSL,
-        .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
+        .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509,
       ]),
 
     tests("ChildProcessTests", ["ChildProcess", "ClusterModel"]),

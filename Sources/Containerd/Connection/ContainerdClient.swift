@@ -4,7 +4,7 @@ package import GRPCNIOTransportHTTP2Posix
 import GRPCSupport
 package import Logging
 import NIOCore
-import SwiftProtobuf
+package import SwiftProtobuf
 
 /// One connection to containerd's socket, for one containerd namespace.
 ///
@@ -88,13 +88,33 @@ package final class ContainerdClient: Sendable {
     }
   }
 
+  /// A method of a generated client with one request and one response, such as `tasks.start`.
+  package typealias UnaryMethod<Request, Response: Sendable> =
+    @Sendable (
+      Request, Metadata, CallOptions, @escaping @Sendable (ClientResponse<Response>) async throws -> Response
+    ) async throws -> Response
+
+  /// `call` for a unary method. `fill` sets the fields of the request.
+  @discardableResult
+  package func unary<Request: Message, Response>(
+    _ action: @autoclosure () -> String, timeout: Duration? = .seconds(30), lease: String? = nil,
+    _ method: UnaryMethod<Request, Response>, _ fill: (inout Request) -> Void = { _ in }
+  ) async throws -> Response {
+    let request = Request.with(fill)
+    return try await call(action(), timeout: timeout, lease: lease) { metadata, options in
+      try await method(request, metadata, options) { try $0.message }
+    }
+  }
+
   /// Makes a call that makes something, and waits for its end for a while also when the caller's task is cancelled: containerd may go on with
   /// it, and what is removed meanwhile would be made afterwards.
   /// - Throws: also `CancellationError`; then it may have been made.
-  func making<Result: Sendable>(
-    _ action: String, timeout: Duration? = .seconds(30), _ body: @escaping @Sendable (Metadata, CallOptions) async throws -> Result
-  ) async throws -> Result {
-    let result = try await Self.finishing { try await self.call(action, timeout: timeout, body) }
+  @discardableResult
+  func making<Request: Message, Response>(
+    _ action: String, timeout: Duration? = .seconds(30), _ method: @escaping UnaryMethod<Request, Response>,
+    _ fill: @escaping @Sendable (inout Request) -> Void
+  ) async throws -> Response {
+    let result = try await Self.finishing { try await self.unary(action, timeout: timeout, method, fill) }
     try Task.checkCancellation()
     return result
   }
@@ -116,16 +136,17 @@ package final class ContainerdClient: Sendable {
   }
 
   /// Makes a call that removes something, as well as it can be done and whatever became of the caller's task.
-  func cleanUp(_ action: String, _ body: @escaping @Sendable (Metadata, CallOptions) async throws -> Void) async {
-    await Task { try? await call(action, timeout: .seconds(10), body) }.value
+  func cleanUp<Request: Message, Response>(
+    _ action: String, _ method: @escaping UnaryMethod<Request, Response>,
+    _ fill: @escaping @Sendable (inout Request) -> Void
+  ) async {
+    await Task { _ = try? await unary(action, timeout: .seconds(10), method, fill) }.value
   }
 
   /// containerd's own version, such as `1.6.20~ds1` or `v2.1.4`.
   package func version(timeout: Duration = .seconds(5)) async throws -> String {
-    try await call("tell its version", timeout: timeout) { metadata, options in
-      try await Containerd_Services_Version_V1_Version.Client(wrapping: grpc)
-        .version(Google_Protobuf_Empty(), metadata: metadata, options: options).version
-    }
+    let service = Containerd_Services_Version_V1_Version.Client(wrapping: grpc)
+    return try await unary("tell its version", timeout: timeout, service.version).version
   }
 
   /// Does work that may take any time, for as long as containerd answers at all: one that hangs would keep it waiting for ever.
@@ -149,18 +170,6 @@ package final class ContainerdClient: Sendable {
       defer { group.cancelAll() }
       while let result = try await group.next() { if let result { return result } }
       throw CancellationError()
-    }
-  }
-
-  /// Creates the namespace unless it is there.
-  package func createNamespace() async throws {
-    do {
-      try await call("create the namespace \(namespace)") { metadata, options in
-        let request = Containerd_Services_Namespaces_V1_CreateNamespaceRequest.with { $0.namespace.name = namespace }
-        _ = try await Containerd_Services_Namespaces_V1_Namespaces.Client(wrapping: grpc).create(request, metadata: metadata, options: options)
-      }
-    } catch let error as WarrenError where error.code == .alreadyExists {
-      return
     }
   }
 }

@@ -110,12 +110,9 @@ package final class AttachedProcess: Sendable {
 
   private func closeInput() async throws {
     try await streams.stdin.close()
-    try await process.call("close the input") { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_CloseIORequest.with {
-        $0.containerID = process.containerID
-        $0.stdin = true
-      }
-      _ = try await client.tasks.closeIO(request, metadata: metadata, options: options)
+    try await process.call("close the input", process.client.tasks.closeIO) {
+      $0.containerID = process.containerID
+      $0.stdin = true
     }
   }
 

@@ -87,16 +87,15 @@ extension Containers {
   /// - Parameter fifos: in place of the log driver.
   @discardableResult
   func createTask(_ container: Prepared, fifos: ExecFIFOs?) async throws -> Int {
-    let response = try await client.making("create the container \(container.id)", timeout: .seconds(120)) { metadata, options in
-      let request = Containerd_Services_Tasks_V1_CreateTaskRequest.with {
-        $0.containerID = container.id
-        $0.rootfs = container.rootfs
-        $0.stdin = fifos?.stdin ?? ""
-        $0.stdout = fifos?.stdout ?? container.output
-        $0.stderr = fifos?.stderr ?? container.output
-        $0.terminal = container.hasTerminal
-      }
-      return try await client.tasks.create(request, metadata: metadata, options: options)
+    let response = try await client.making(
+      "create the container \(container.id)", timeout: .seconds(120), client.tasks.create
+    ) {
+      $0.containerID = container.id
+      $0.rootfs = container.rootfs
+      $0.stdin = fifos?.stdin ?? ""
+      $0.stdout = fifos?.stdout ?? container.output
+      $0.stderr = fifos?.stderr ?? container.output
+      $0.terminal = container.hasTerminal
     }
     return Int(response.pid)
   }
@@ -109,19 +108,18 @@ extension Containers {
   func prepareSnapshot(
     _ recipe: ContainerRecipe, named name: String? = nil, label: String = containerLabel
   ) async throws -> [Containerd_Types_Mount] {
-    let request = Containerd_Services_Snapshots_V1_PrepareSnapshotRequest.with {
-      $0.snapshotter = recipe.image.snapshotter
-      $0.key = name ?? recipe.id
-      $0.parent = recipe.image.chainID
-      $0.labels = recipe.labels
-      $0.labels[label] = recipe.id
-      $0.labels[Self.rootLabel] = "true"
-    }
     // Without overlayfs it copies the whole image.
-    return try await client.whileAnswering(first: .seconds(30)) {
-      try await client.making("prepare the files of the container \(recipe.id)", timeout: nil) { metadata, options in
-        try await client.snapshots.prepare(request, metadata: metadata, options: options).mounts
-      }
+    try await client.whileAnswering(first: .seconds(30)) {
+      try await client.making(
+        "prepare the files of the container \(recipe.id)", timeout: nil, client.snapshots.prepare
+      ) {
+        $0.snapshotter = recipe.image.snapshotter
+        $0.key = name ?? recipe.id
+        $0.parent = recipe.image.chainID
+        $0.labels = recipe.labels
+        $0.labels[label] = recipe.id
+        $0.labels[Self.rootLabel] = "true"
+      }.mounts
     }
   }
 
@@ -153,9 +151,7 @@ extension Containers {
         $0.value = encoded
       }
     }
-    try await client.making("record the container \(recipe.id)") { metadata, options in
-      _ = try await client.containers.create(.with { $0.container = container }, metadata: metadata, options: options)
-    }
+    try await client.making("record the container \(recipe.id)", client.containers.create) { $0.container = container }
   }
 }
 

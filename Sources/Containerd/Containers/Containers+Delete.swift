@@ -36,8 +36,8 @@ extension Containers {
     for attempt in 1... {
       do {
         let response = try await unlessMissing {
-          try await client.call("delete the container \(id)", timeout: .seconds(60)) { metadata, options in
-            try await client.tasks.delete(.with { $0.containerID = id }, metadata: metadata, options: options)
+          try await client.unary("delete the container \(id)", timeout: .seconds(60), client.tasks.delete) {
+            $0.containerID = id
           }
         }
         if response == nil { try await endShim(id) }
@@ -68,10 +68,8 @@ extension Containers {
   }
 
   private func deleteRecord(_ id: String) async throws {
-    try await unlessMissing {
-      try await client.call("delete the record of the container \(id)") { metadata, options in
-        _ = try await client.containers.delete(.with { $0.id = id }, metadata: metadata, options: options)
-      }
+    _ = try await unlessMissing {
+      try await client.unary("delete the record of the container \(id)", client.containers.delete) { $0.id = id }
     }
   }
 
@@ -92,12 +90,9 @@ extension Containers {
   }
 
   private func removeSnapshot(_ id: String, _ snapshotter: String) async throws {
-    try await client.call("delete the files of the container \(id)") { metadata, options in
-      let request = Containerd_Services_Snapshots_V1_RemoveSnapshotRequest.with {
-        $0.snapshotter = snapshotter
-        $0.key = id
-      }
-      _ = try await client.snapshots.remove(request, metadata: metadata, options: options)
+    try await client.unary("delete the files of the container \(id)", client.snapshots.remove) {
+      $0.snapshotter = snapshotter
+      $0.key = id
     }
   }
 }

@@ -72,12 +72,9 @@ extension Containers {
   private func publish(_ mark: UInt64) async throws {
     let payload = try Google_Protobuf_Any(message: Google_Protobuf_UInt64Value(mark))
     while true {
-      try await client.call("publish an event") { metadata, options in
-        let request = Containerd_Services_Events_V1_PublishRequest.with {
-          $0.topic = Self.markTopic
-          $0.event = payload
-        }
-        _ = try await client.events.publish(request, metadata: metadata, options: options)
+      try await client.unary("publish an event", client.events.publish) {
+        $0.topic = Self.markTopic
+        $0.event = payload
       }
       try await Task.sleep(for: Self.markInterval)
     }

@@ -21,12 +21,9 @@ extension Containers {
   }
 
   func mounts(of snapshot: String, in snapshotter: String) async throws -> [Containerd_Types_Mount] {
-    try await client.call("find the files of the container \(snapshot)") { metadata, options in
-      let request = Containerd_Services_Snapshots_V1_MountsRequest.with {
-        $0.snapshotter = snapshotter
-        $0.key = snapshot
-      }
-      return try await client.snapshots.mounts(request, metadata: metadata, options: options).mounts
-    }
+    try await client.unary("find the files of the container \(snapshot)", client.snapshots.mounts) {
+      $0.snapshotter = snapshotter
+      $0.key = snapshot
+    }.mounts
   }
 }

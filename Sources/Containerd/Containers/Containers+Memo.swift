@@ -4,16 +4,13 @@ import SwiftProtobuf
 extension Containers {
   /// Replaces the memo of a container, which goes on running.
   package func setMemo(_ memo: [UInt8], of id: String) async throws {
-    let request = Containerd_Services_Containers_V1_UpdateContainerRequest.with {
+    try await client.unary("update the container \(id)", client.containers.update) {
       $0.container.id = id
       $0.container.extensions[Self.memoKey] = .with {
         $0.typeURL = Self.memoKey
         $0.value = Data(memo)
       }
       $0.updateMask.paths = ["extensions.\(Self.memoKey)"]
-    }
-    try await client.call("update the container \(id)") { metadata, options in
-      _ = try await client.containers.update(request, metadata: metadata, options: options)
     }
   }
 }

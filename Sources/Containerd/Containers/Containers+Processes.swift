@@ -5,9 +5,9 @@ import SwiftProtobuf
 extension Containers {
   /// The processes of a container, by pid. It blocks while it reads /proc.
   package func processes(in id: String) async throws -> [TaskProcess] {
-    let listed = try await client.call("list the processes of the container \(id)") { metadata, options in
-      try await client.tasks.listPids(.with { $0.containerID = id }, metadata: metadata, options: options).processes
-    }
+    let listed = try await client.unary("list the processes of the container \(id)", client.tasks.listPids) {
+      $0.containerID = id
+    }.processes
     let container = try await record(id)
     let files = LayeredFiles(try await mounts(of: container.snapshotKey, in: container.snapshotter))
     let names = ImageUsers(passwd: files.text("/etc/passwd")).namesByID

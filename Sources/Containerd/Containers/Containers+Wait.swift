@@ -11,8 +11,8 @@ extension Containers {
     var backoff = ExponentialBackoff(.milliseconds(50)...(.seconds(1)))
     while true {
       do {
-        let response = try await client.call("wait for the container \(id)", timeout: nil) { metadata, options in
-          try await client.tasks.wait(.with { $0.containerID = id }, metadata: metadata, options: options)
+        let response = try await client.unary("wait for the container \(id)", timeout: nil, client.tasks.wait) {
+          $0.containerID = id
         }
         return await exitStatus(of: id, code: Int32(truncatingIfNeeded: response.exitStatus), at: Timestamp(response.exitedAt))
       } catch let error as WarrenError where error.code != .notFound {

@@ -42,9 +42,7 @@ package struct Containers: Sendable {
 
   private func listOnce() async throws -> [ContainerInfo] {
     async let containers = records()
-    async let tasks = client.call("list the tasks") { metadata, options in
-      try await client.tasks.list(.init(), metadata: metadata, options: options).tasks
-    }
+    async let tasks = client.unary("list the tasks", client.tasks.list).tasks
     async let snapshots = snapshots(labelled: Self.containerLabel)
     return try await ContainerInfo.merge(containers: containers, tasks: tasks, snapshots: snapshots)
   }
@@ -55,9 +53,7 @@ package struct Containers: Sendable {
   /// - Throws: `WarrenError` with the runtime's words, for example when there is no such program in the image.
   package func start(_ id: String) async throws -> Int {
     let response = try await freezer.whileThawed(id) {
-      try await client.call("start the container \(id)") { metadata, options in
-        try await client.tasks.start(.with { $0.containerID = id }, metadata: metadata, options: options)
-      }
+      try await client.unary("start the container \(id)", client.tasks.start) { $0.containerID = id }
     }
     return Int(response.pid)
   }
@@ -83,13 +79,10 @@ package struct Containers: Sendable {
 
   private func send(_ signal: Signal, to id: String, all: Bool) async throws {
     do {
-      try await client.call("send \(signal) to the container \(id)") { metadata, options in
-        let request = Containerd_Services_Tasks_V1_KillRequest.with {
-          $0.containerID = id
-          $0.signal = UInt32(signal.number)
-          $0.all = all
-        }
-        _ = try await client.tasks.kill(request, metadata: metadata, options: options)
+      try await client.unary("send \(signal) to the container \(id)", client.tasks.kill) {
+        $0.containerID = id
+        $0.signal = UInt32(signal.number)
+        $0.all = all
       }
     } catch let error as WarrenError where error.code == .notFound || error.code == .failedPrecondition {
       return
@@ -99,16 +92,12 @@ package struct Containers: Sendable {
   /// The container's first process; nil when there is none.
   func process(_ id: String) async throws -> Containerd_V1_Types_Process? {
     try await unlessMissing {
-      try await client.call("look at the container \(id)") { metadata, options in
-        try await client.tasks.get(.with { $0.containerID = id }, metadata: metadata, options: options).process
-      }
+      try await client.unary("look at the container \(id)", client.tasks.get) { $0.containerID = id }.process
     }
   }
 
   func record(_ id: String) async throws -> Containerd_Services_Containers_V1_Container {
-    try await client.call("read the container \(id)") { metadata, options in
-      try await client.containers.get(.with { $0.id = id }, metadata: metadata, options: options).container
-    }
+    try await client.unary("read the container \(id)", client.containers.get) { $0.id = id }.container
   }
 
   /// One by one: together they may be more than a message can hold.

@@ -6,17 +6,19 @@ import NIOPosix
 import SwiftProtobuf
 
 extension ExecProcess {
-  func call<Result: Sendable>(
-    _ action: String, timeout: Duration? = .seconds(30), _ body: (ContainerdClient, Metadata, CallOptions) async throws -> Result
-  ) async throws -> Result {
-    try await containers.client.call("\(action) in the container \(containerID)", timeout: timeout) { metadata, options in
-      try await body(containers.client, metadata, options)
-    }
+  var client: ContainerdClient { containers.client }
+
+  @discardableResult
+  func call<Request: Message, Response>(
+    _ action: String, timeout: Duration? = .seconds(30), _ method: ContainerdClient.UnaryMethod<Request, Response>,
+    _ fill: (inout Request) -> Void
+  ) async throws -> Response {
+    try await client.unary("\(action) in the container \(containerID)", timeout: timeout, method, fill)
   }
 
   /// - Returns: its pid on the node.
   func startPrepared() async throws -> Int32 {
-    try await call("start the command") { client, metadata, options in
+    try await client.call("start the command in the container \(containerID)") { metadata, options in
       let request = Containerd_Services_Tasks_V1_StartRequest.with {
         $0.containerID = containerID
         $0.execID = execID
@@ -29,26 +31,20 @@ extension ExecProcess {
 
   /// The command's pid on the node; nil when it was not started yet.
   func startedPID() async throws -> Int32? {
-    try await call("look at the command") { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_GetRequest.with {
-        $0.containerID = containerID
-        $0.execID = execID
-      }
-      let process = try await client.tasks.get(request, metadata: metadata, options: options).process
-      return process.status == .created ? nil : Int32(clamping: process.pid)
-    }
+    let process = try await call("look at the command", client.tasks.get) {
+      $0.containerID = containerID
+      $0.execID = execID
+    }.process
+    return process.status == .created ? nil : Int32(clamping: process.pid)
   }
 
   /// - Returns: the exit code.
   func wait() async throws -> Int32 {
     while true {
       do {
-        let response = try await call("wait for the command", timeout: nil) { client, metadata, options in
-          let request = Containerd_Services_Tasks_V1_WaitRequest.with {
-            $0.containerID = containerID
-            $0.execID = execID
-          }
-          return try await client.tasks.wait(request, metadata: metadata, options: options)
+        let response = try await call("wait for the command", timeout: nil, client.tasks.wait) {
+          $0.containerID = containerID
+          $0.execID = execID
         }
         return Int32(truncatingIfNeeded: response.exitStatus)
       } catch let error as WarrenError where error.code == .unavailable {
@@ -59,27 +55,21 @@ extension ExecProcess {
   }
 
   func resize(_ size: TerminalSize) async throws {
-    try await call("resize the terminal") { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_ResizePtyRequest.with {
-        $0.containerID = containerID
-        $0.execID = execID
-        $0.width = size.columns
-        $0.height = size.rows
-      }
-      _ = try await client.tasks.resizePty(request, metadata: metadata, options: options)
+    try await call("resize the terminal", client.tasks.resizePty) {
+      $0.containerID = containerID
+      $0.execID = execID
+      $0.width = size.columns
+      $0.height = size.rows
     }
   }
 
   /// Ends the command if it still runs, and removes its traces. Not cut short by cancellation.
   func remove() async {
     await Task {
-      _ = try? await call("kill the command", timeout: .seconds(5)) { client, metadata, options in
-        let request = Containerd_Services_Tasks_V1_KillRequest.with {
-          $0.containerID = containerID
-          $0.execID = execID
-          $0.signal = UInt32(Signal.kill.number)
-        }
-        return try await client.tasks.kill(request, metadata: metadata, options: options)
+      _ = try? await call("kill the command", timeout: .seconds(5), client.tasks.kill) {
+        $0.containerID = containerID
+        $0.execID = execID
+        $0.signal = UInt32(Signal.kill.number)
       }
       for attempt in 1...10 {
         do {
@@ -97,12 +87,9 @@ extension ExecProcess {
   }
 
   private func deleteProcess() async throws {
-    try await call("remove the command", timeout: .seconds(10)) { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_DeleteProcessRequest.with {
-        $0.containerID = containerID
-        $0.execID = execID
-      }
-      _ = try await client.tasks.deleteProcess(request, metadata: metadata, options: options)
+    try await call("remove the command", timeout: .seconds(10), client.tasks.deleteProcess) {
+      $0.containerID = containerID
+      $0.execID = execID
     }
   }
 

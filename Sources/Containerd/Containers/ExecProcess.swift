@@ -53,17 +53,14 @@ struct ExecProcess: Sendable {
       $0.typeURL = SpecType.process
       $0.value = try JSONEncoder().encode(process)
     }
-    try await call("prepare the command") { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_ExecProcessRequest.with {
-        $0.containerID = containerID
-        $0.execID = execID
-        $0.stdin = fifos.stdin
-        $0.stdout = fifos.stdout
-        $0.stderr = fifos.stderr
-        $0.terminal = hasTerminal
-        $0.spec = spec
-      }
-      _ = try await client.tasks.exec(request, metadata: metadata, options: options)
+    try await call("prepare the command", client.tasks.exec) {
+      $0.containerID = containerID
+      $0.execID = execID
+      $0.stdin = fifos.stdin
+      $0.stdout = fifos.stdout
+      $0.stderr = fifos.stderr
+      $0.terminal = hasTerminal
+      $0.spec = spec
     }
     do {
       return try await startPrepared()
@@ -176,13 +173,10 @@ struct ExecProcess: Sendable {
     try? await stdin.close()
     // Cancelled means the command has ended.
     try Task.checkCancellation()
-    try await call("close the command's input") { client, metadata, options in
-      let request = Containerd_Services_Tasks_V1_CloseIORequest.with {
-        $0.containerID = containerID
-        $0.execID = execID
-        $0.stdin = true
-      }
-      _ = try await client.tasks.closeIO(request, metadata: metadata, options: options)
+    try await call("close the command's input", client.tasks.closeIO) {
+      $0.containerID = containerID
+      $0.execID = execID
+      $0.stdin = true
     }
     for await case .resize(let size) in input { try? await resize(size) }
   }

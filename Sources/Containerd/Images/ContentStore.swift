@@ -15,9 +15,7 @@ struct ContentStore: Sendable {
   /// The size of a blob, or nil if it is not there.
   func size(of digest: Digest) async throws -> Int64? {
     try await unlessMissing {
-      try await client.call("look up content \(digest)") { metadata, options in
-        try await client.content.info(.with { $0.digest = "\(digest)" }, metadata: metadata, options: options).info.size
-      }
+      try await client.unary("look up content \(digest)", client.content.info) { $0.digest = "\(digest)" }.info.size
     }
   }
 
@@ -71,13 +69,10 @@ struct ContentStore: Sendable {
   /// Adds labels to a blob, leaving its others.
   func label(_ digest: Digest, _ labels: [String: String]) async throws {
     guard !labels.isEmpty else { return }
-    try await client.call("label content \(digest)") { metadata, options in
-      let request = Containerd_Services_Content_V1_UpdateRequest.with {
-        $0.info.digest = "\(digest)"
-        $0.info.labels = labels
-        $0.updateMask.paths = labels.keys.sorted().map { "labels.\($0)" }
-      }
-      _ = try await client.content.update(request, metadata: metadata, options: options)
+    try await client.unary("label content \(digest)", client.content.update) {
+      $0.info.digest = "\(digest)"
+      $0.info.labels = labels
+      $0.updateMask.paths = labels.keys.sorted().map { "labels.\($0)" }
     }
   }
 
@@ -88,9 +83,7 @@ struct ContentStore: Sendable {
 
   /// Throws away what was written under `ref`. Best effort: containerd drops it by itself a day later.
   func abort(_ ref: String) async {
-    _ = try? await client.call("drop the unfinished content \(ref)") { metadata, options in
-      try await client.content.abort(.with { $0.ref = ref }, metadata: metadata, options: options)
-    }
+    _ = try? await client.unary("drop the unfinished content \(ref)", client.content.abort) { $0.ref = ref }
   }
 
   /// Every blob of this namespace with its size.

@@ -26,41 +26,34 @@ struct ImageNames: Sendable {
   func isPulled(_ entry: Entry) async throws -> Bool {
     if let source = entry.source { return source == .registry }
     let labels = try await unlessMissing {
-      try await client.call("look up content \(entry.target.digest)") { metadata, options in
-        try await client.content.info(.with { $0.digest = "\(entry.target.digest)" }, metadata: metadata, options: options).info.labels
-      }
+      try await client.unary("look up content \(entry.target.digest)", client.content.info) {
+        $0.digest = "\(entry.target.digest)"
+      }.info.labels
     }
     return labels?.keys.contains { $0.hasPrefix("containerd.io/distribution.source.") } ?? false
   }
 
   /// Sets `usedAt` to now: containerd stamps every update.
   func touch(_ name: String) async throws {
-    try await client.call("note the use of image \(name)") { metadata, options in
-      let request = Containerd_Services_Images_V1_UpdateImageRequest.with {
-        $0.image.name = name
-        // containerd 1.7 panics on an image without a target. The mask keeps this one from being stored.
-        $0.image.target = .init()
-        $0.image.labels = [Self.usedLabel: "true"]
-        $0.updateMask.paths = ["labels.\(Self.usedLabel)"]
-      }
-      _ = try await client.images.update(request, metadata: metadata, options: options)
+    try await client.unary("note the use of image \(name)", client.images.update) {
+      $0.image.name = name
+      // containerd 1.7 panics on an image without a target. The mask keeps this one from being stored.
+      $0.image.target = .init()
+      $0.image.labels = [Self.usedLabel: "true"]
+      $0.updateMask.paths = ["labels.\(Self.usedLabel)"]
     }
   }
 
   func entry(_ name: String) async throws -> Entry? {
     let image = try await unlessMissing {
-      try await client.call("look up image \(name)") { metadata, options in
-        try await client.images.get(.with { $0.name = name }, metadata: metadata, options: options).image
-      }
+      try await client.unary("look up image \(name)", client.images.get) { $0.name = name }.image
     }
     return try image.map(Self.entry)
   }
 
   /// Sorted by name.
   func all() async throws -> [Entry] {
-    let images = try await client.call("list images") { metadata, options in
-      try await client.images.list(.init(), metadata: metadata, options: options).images
-    }
+    let images = try await client.unary("list images", client.images.list).images
     return try images.map(Self.entry).sorted { $0.name < $1.name }
   }
 
@@ -71,16 +64,11 @@ struct ImageNames: Sendable {
       $0.labels[Self.sourceLabel] = source?.rawValue
     }
     do {
-      try await client.call("name image \(name)", lease: lease) { metadata, options in
-        _ = try await client.images.create(.with { $0.image = image }, metadata: metadata, options: options)
-      }
+      try await client.unary("name image \(name)", lease: lease, client.images.create) { $0.image = image }
     } catch let error as WarrenError where error.code == .alreadyExists {
-      try await client.call("name image \(name)", lease: lease) { metadata, options in
-        let request = Containerd_Services_Images_V1_UpdateImageRequest.with {
-          $0.image = image
-          $0.updateMask.paths = ["target", "labels.\(Self.sourceLabel)"]
-        }
-        _ = try await client.images.update(request, metadata: metadata, options: options)
+      try await client.unary("name image \(name)", lease: lease, client.images.update) {
+        $0.image = image
+        $0.updateMask.paths = ["target", "labels.\(Self.sourceLabel)"]
       }
     }
   }
@@ -88,13 +76,10 @@ struct ImageNames: Sendable {
   /// - Parameter collect: whether to wait until what only this name kept is gone.
   /// - Returns: whether it was there.
   func remove(_ name: String, collect: Bool) async throws -> Bool {
-    let removed: Void? = try await unlessMissing {
-      try await client.call("remove image \(name)", timeout: .seconds(120)) { metadata, options in
-        _ = try await client.images.delete(
-          .with {
-            $0.name = name
-            $0.sync = collect
-          }, metadata: metadata, options: options)
+    let removed = try await unlessMissing {
+      try await client.unary("remove image \(name)", timeout: .seconds(120), client.images.delete) {
+        $0.name = name
+        $0.sync = collect
       }
     }
     return removed != nil

@@ -28,12 +28,9 @@ struct Leases: Sendable {
     let expiry = Date(timeIntervalSinceNow: 24 * 3600).formatted(.iso8601)
     active.withLockedValue { _ = $0.insert(id) }
     defer { active.withLockedValue { _ = $0.remove(id) } }
-    try await client.call("create a lease") { metadata, options in
-      _ = try await client.leases.create(
-        .with {
-          $0.id = id
-          $0.labels = ["containerd.io/gc.expire": expiry, Self.purposeLabel: Self.purpose, Self.ownerLabel: owner]
-        }, metadata: metadata, options: options)
+    try await client.unary("create a lease", client.leases.create) {
+      $0.id = id
+      $0.labels = ["containerd.io/gc.expire": expiry, Self.purposeLabel: Self.purpose, Self.ownerLabel: owner]
     }
     do {
       let result = try await body(id)
@@ -46,21 +43,16 @@ struct Leases: Sendable {
   }
 
   static func add(resource: String, type: String, to lease: String, client: ContainerdClient) async throws {
-    try await client.call("keep \(resource)") { metadata, options in
-      _ = try await client.leases.addResource(
-        .with {
-          $0.id = lease
-          $0.resource.id = resource
-          $0.resource.type = type
-        }, metadata: metadata, options: options)
+    try await client.unary("keep \(resource)", client.leases.addResource) {
+      $0.id = lease
+      $0.resource.id = resource
+      $0.resource.type = type
     }
   }
 
   /// Removes the leases of a process that was killed, and those that could not be removed.
   func removeLeftovers() async throws {
-    let leases = try await client.call("list leases") { metadata, options in
-      try await client.leases.list(.init(), metadata: metadata, options: options).leases
-    }
+    let leases = try await client.unary("list leases", client.leases.list).leases
     // containerd does not keep a label without a value.
     let ours = leases.filter { $0.labels[Self.purposeLabel] == Self.purpose && $0.labels[Self.ownerLabel, default: ""] == owner }
     // After the list: a lease is in use before it is made.
@@ -69,12 +61,9 @@ struct Leases: Sendable {
 
   /// Best effort, and whatever became of the caller's task: a lease that stays expires by itself.
   private func delete(_ id: String, collect: Bool) async {
-    await client.cleanUp("delete the lease \(id)") { [client] metadata, options in
-      _ = try await client.leases.delete(
-        .with {
-          $0.id = id
-          $0.sync = collect
-        }, metadata: metadata, options: options)
+    await client.cleanUp("delete the lease \(id)", client.leases.delete) {
+      $0.id = id
+      $0.sync = collect
     }
   }
 }

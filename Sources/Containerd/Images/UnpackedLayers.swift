@@ -33,14 +33,10 @@ struct UnpackedLayers: Sendable {
   /// Nil when it has been removed meanwhile.
   private func size(of name: String, _ snapshotter: String) async throws -> Int64? {
     try await unlessMissing {
-      try await client.call("measure snapshot \(name)") { metadata, options in
-        try await client.snapshots.usage(
-          .with {
-            $0.snapshotter = snapshotter
-            $0.key = name
-          }, metadata: metadata, options: options
-        ).size
-      }
+      try await client.unary("measure snapshot \(name)", client.snapshots.usage) {
+        $0.snapshotter = snapshotter
+        $0.key = name
+      }.size
     }
   }
 }

@@ -32,10 +32,10 @@ struct Unpacker: Sendable {
   /// containerd loads the snapshotter also on a file system that cannot hold an overlay's upper directory, such as
   /// overlayfs itself. Only a mount tells.
   private func canMount(lease: String) async throws -> Bool {
-    let mounts = try await client.call("prepare a trial snapshot", lease: lease) { metadata, options in
-      let request = Containerd_Services_Snapshots_V1_PrepareSnapshotRequest.with { ($0.snapshotter, $0.key) = (snapshotter, lease) }
-      return try await client.snapshots.prepare(request, metadata: metadata, options: options).mounts
-    }
+    let mounts = try await client.unary("prepare a trial snapshot", lease: lease, client.snapshots.prepare) {
+      $0.snapshotter = snapshotter
+      $0.key = lease
+    }.mounts
     let root = mounts.first?.source ?? ""
     var works = true
     // If the directories cannot be made, containerd has mounts that this process does not see.
@@ -49,13 +49,10 @@ struct Unpacker: Sendable {
   }
 
   func exists(_ name: String) async throws -> Bool {
-    let found: Void? = try await unlessMissing {
-      try await client.call("look up snapshot \(name)") { metadata, options in
-        _ = try await client.snapshots.stat(
-          .with {
-            $0.snapshotter = snapshotter
-            $0.key = name
-          }, metadata: metadata, options: options)
+    let found = try await unlessMissing {
+      try await client.unary("look up snapshot \(name)", client.snapshots.stat) {
+        $0.snapshotter = snapshotter
+        $0.key = name
       }
     }
     return found != nil
@@ -91,27 +88,23 @@ struct Unpacker: Sendable {
     do {
       // Without overlayfs it copies all the layers below.
       mounts = try await client.whileAnswering(first: .seconds(30)) {
-        try await client.call("prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease) { metadata, options in
-          try await client.snapshots.prepare(
-            .with {
-              $0.snapshotter = snapshotter
-              $0.key = key
-              $0.parent = parent?.description ?? ""
-              $0.labels = ["containerd.io/snapshot.ref": "\(name)"]
-            }, metadata: metadata, options: options
-          ).mounts
-        }
+        try await client.unary(
+          "prepare a snapshot for layer \(layer.digest)", timeout: nil, lease: lease, client.snapshots.prepare
+        ) {
+          $0.snapshotter = snapshotter
+          $0.key = key
+          $0.parent = parent?.description ?? ""
+          $0.labels = ["containerd.io/snapshot.ref": "\(name)"]
+        }.mounts
       }
     } catch let error as WarrenError where error.code == .alreadyExists { return }
     do {
-      let applied = try await client.call("unpack layer \(layer.digest)", timeout: nil, lease: lease) { metadata, options in
-        try await client.diff.apply(
-          .with {
-            $0.diff = Containerd_Types_Descriptor(layer)
-            $0.mounts = mounts
-          }, metadata: metadata, options: options
-        ).applied.digest
-      }
+      let applied = try await client.unary(
+        "unpack layer \(layer.digest)", timeout: nil, lease: lease, client.diff.apply
+      ) {
+        $0.diff = Containerd_Types_Descriptor(layer)
+        $0.mounts = mounts
+      }.applied.digest
       guard applied == "\(diffID)" else {
         throw WarrenError(
           .dataLoss, "layer \(layer.digest) unpacks to \(applied), not to \(diffID) as the image says: the image is damaged; build it again.")
@@ -141,13 +134,10 @@ struct Unpacker: Sendable {
 
   private func commit(key: String, name: Digest, lease: String) async throws {
     do {
-      try await client.call("commit snapshot \(name)", lease: lease) { metadata, options in
-        _ = try await client.snapshots.commit(
-          .with {
-            $0.snapshotter = snapshotter
-            $0.key = key
-            $0.name = "\(name)"
-          }, metadata: metadata, options: options)
+      try await client.unary("commit snapshot \(name)", lease: lease, client.snapshots.commit) {
+        $0.snapshotter = snapshotter
+        $0.key = key
+        $0.name = "\(name)"
       }
     } catch let error as WarrenError where error.code == .alreadyExists {
       await remove(key)
@@ -155,12 +145,9 @@ struct Unpacker: Sendable {
   }
 
   private func remove(_ key: String) async {
-    await client.cleanUp("remove snapshot \(key)") { [client, snapshotter] metadata, options in
-      _ = try await client.snapshots.remove(
-        .with {
-          $0.snapshotter = snapshotter
-          $0.key = key
-        }, metadata: metadata, options: options)
+    await client.cleanUp("remove snapshot \(key)", client.snapshots.remove) {
+      $0.snapshotter = snapshotter
+      $0.key = key
     }
   }
 }

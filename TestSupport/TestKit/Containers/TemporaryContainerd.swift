@@ -57,7 +57,7 @@ package struct TemporaryContainerd: Sendable {
     do {
       result = .success(
         try await join(place, registry: registry) { instance in
-          try await instance.client.createNamespace()
+          try await instance.createNamespace()
           let result: Swift.Result<Result, any Error>
           do { result = .success(try await body(instance)) } catch { result = .failure(error) }
           await instance.removeContainers()
@@ -102,6 +102,11 @@ package struct TemporaryContainerd: Sendable {
 
   /// Kills containerd itself with SIGKILL; its supervisor starts the next one.
   package func killDaemon() throws { kill(try daemonProcess, SIGKILL) }
+
+  private func createNamespace() async throws {
+    let namespaces = Containerd_Services_Namespaces_V1_Namespaces.Client(wrapping: client.grpc)
+    try await client.unary("create the namespace", namespaces.create) { $0.namespace.name = place.namespace }
+  }
 
   private func removeContainers() async {
     for container in (try? await containers.list()) ?? [] { _ = try? await containers.delete(container.id) }
