@@ -24,9 +24,6 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
   package func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
     series(label, suffix: "_total", dimensions) { MetricSeries(kind: .counter) }
   }
-  package func makeFloatingPointCounter(label: String, dimensions: [(String, String)]) -> any FloatingPointCounterHandler {
-    series(label, suffix: "_total", dimensions) { MetricSeries(kind: .counter) }
-  }
   package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
     series(label, dimensions) { MetricSeries(kind: .gauge) }
   }
@@ -39,7 +36,6 @@ package final class PrometheusRegistry: MetricsFactory, Sendable {
 
   // Series live as long as the process: one that came and went would look like a reset.
   package func destroyCounter(_ handler: any CounterHandler) {}
-  package func destroyFloatingPointCounter(_ handler: any FloatingPointCounterHandler) {}
   package func destroyMeter(_ handler: any MeterHandler) {}
   package func destroyRecorder(_ handler: any RecorderHandler) {}
   package func destroyTimer(_ handler: any TimerHandler) {}

@@ -30,7 +30,6 @@ extension ContainerInfo {
     case .stopped:
       state = .stopped
       exitCode = Int32(truncatingIfNeeded: task.exitStatus)
-      exitedAt = Timestamp(task.exitedAt)
       return
     case .unknown, .UNRECOGNIZED: state = .unknown
     }

@@ -1,5 +1,3 @@
-package import ClusterModel
-
 /// One container of ours, as containerd knows it.
 package struct ContainerInfo: Hashable, Sendable, Identifiable {
   package enum State: Hashable, Sendable {
@@ -17,22 +15,13 @@ package struct ContainerInfo: Hashable, Sendable, Identifiable {
   }
 
   package var id: String
-  package var labels: [String: String]
-  package var image: String
+  package var labels: [String: String] = [:]
+  package var image = ""
   /// The recipe's; empty when only a snapshot or a process is left.
   package var memo: [UInt8] = []
   package var state: State
   /// 0 unless created, running or paused.
-  package var pid: Int
+  package var pid = 0
   /// When stopped.
   package var exitCode: Int32?
-  package var exitedAt: Timestamp?
-
-  package init(id: String, labels: [String: String] = [:], image: String = "", state: State, pid: Int = 0) {
-    self.id = id
-    self.labels = labels
-    self.image = image
-    self.state = state
-    self.pid = pid
-  }
 }

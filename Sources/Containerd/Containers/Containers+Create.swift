@@ -79,15 +79,9 @@ extension Containers {
   }
 
   /// Makes the container's first process, which then waits for `start`.
-  ///
-  /// - Returns: its pid on the node.
-  @discardableResult
-  package func createTask(_ container: Prepared) async throws -> Int { try await createTask(container, fifos: nil) }
-
   /// - Parameter fifos: in place of the log driver.
-  @discardableResult
-  func createTask(_ container: Prepared, fifos: ExecFIFOs?) async throws -> Int {
-    let response = try await client.making(
+  func createTask(_ container: Prepared, fifos: ExecFIFOs? = nil) async throws {
+    try await client.making(
       "create the container \(container.id)", timeout: .seconds(120), client.tasks.create
     ) {
       $0.containerID = container.id
@@ -97,7 +91,6 @@ extension Containers {
       $0.stderr = fifos?.stderr ?? container.output
       $0.terminal = container.hasTerminal
     }
-    return Int(response.pid)
   }
 
   private func stopSignal(_ recipe: ContainerRecipe) throws(WarrenError) -> Signal {

@@ -6,8 +6,8 @@ extension Containers {
   private static let markTopic = "/warren/subscribed"
   private static let markInterval = Duration.milliseconds(50)
 
-  /// What happens to containers, for as long as the stream is read. Connects again after each loss of containerd, and then begins
-  /// with `listed` again.
+  /// Lists the containers, for as long as the stream is read: at first, and after each loss of containerd, when it has
+  /// connected again.
   package func events() -> AsyncStream<ContainerEvent> {
     let (stream, continuation) = AsyncStream.makeStream(of: ContainerEvent.self)
     let task = Task {
@@ -32,9 +32,7 @@ extension Containers {
     try await withThrowingTaskGroup(of: Void.self) { group in
       let (subscribed, arrival) = AsyncStream.makeStream(of: Void.self)
       group.addTask {
-        try await receive(mark: mark) { event in
-          if let event { continuation.yield(event) } else { arrival.finish() }
-        }
+        try await receive(mark: mark) { arrival.finish() }
         throw RPCError(code: .unavailable, message: "containerd ended the stream of events")
       }
       group.addTask {
@@ -50,20 +48,16 @@ extension Containers {
     }
   }
 
-  /// - Parameter handle: called with nil for this subscription's own mark.
-  private func receive(mark: UInt64, _ handle: @escaping @Sendable (ContainerEvent?) -> Void) async throws {
+  /// - Parameter handle: called for this subscription's own mark.
+  private func receive(mark: UInt64, _ handle: @escaping @Sendable () -> Void) async throws {
     let namespace = client.namespace
     let request = Containerd_Services_Events_V1_SubscribeRequest.with {
       $0.filters = ["namespace==\"\(namespace)\",topic~=\"^/tasks/\"", "namespace==\"\(namespace)\",topic==\"\(Self.markTopic)\""]
     }
     try await client.call("subscribe to events", timeout: nil) { metadata, options in
       try await client.events.subscribe(request, metadata: metadata, options: options) { response in
-        for try await envelope in response.messages {
-          if let event = ContainerEvent(envelope) {
-            handle(event)
-          } else if envelope.topic == Self.markTopic, (try? Google_Protobuf_UInt64Value(serializedBytes: envelope.event.value))?.value == mark {
-            handle(nil)
-          }
+        for try await envelope in response.messages where envelope.topic == Self.markTopic {
+          if (try? Google_Protobuf_UInt64Value(serializedBytes: envelope.event.value))?.value == mark { handle() }
         }
       }
     }

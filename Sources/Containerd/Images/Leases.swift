@@ -16,11 +16,6 @@ struct Leases: Sendable {
   private static let ownerLabel = "warren.owner"
   private static let purpose = "image"
 
-  init(client: ContainerdClient, owner: String) {
-    self.client = client
-    self.owner = owner
-  }
-
   /// Runs `body` under a fresh lease, which goes away with it, also when the task is cancelled.
   /// - Parameter collect: whether what nothing refers to is removed at once, rather than by and by.
   func with<R: Sendable>(collect: Bool, _ body: (String) async throws -> R) async throws -> R {

@@ -12,13 +12,6 @@ struct LogRecord: Hashable {
   var isComplete: Bool
   var bytes: [UInt8]
 
-  init(at: Timestamp, stream: LogLine.Stream, isComplete: Bool, bytes: [UInt8]) {
-    self.at = at
-    self.stream = stream
-    self.isComplete = isComplete
-    self.bytes = bytes
-  }
-
   /// - Parameter line: without its line feed.
   /// - Returns: nil when it is no record: cut short or zeroed by a power failure.
   init?(_ line: some RandomAccessCollection<UInt8>) {

@@ -4,7 +4,6 @@ import ClusterModel
 import Containerd
 import Foundation
 import HostNetwork
-import Logging
 
 /// Looks at this machine. It changes nothing: what has to be tried out is tried in namespaces that end with the trial.
 struct DoctorProbe: Sendable {
@@ -95,12 +94,7 @@ struct DoctorProbe: Sendable {
 
   private func version() async -> DoctorFacts.Trial {
     do {
-      let client = try ContainerdClient(socketPath: containerdSocket, logger: Logger(label: "doctor") { _ in SwiftLogNoOpLogHandler() })
-      return try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { await client.run() }
-        defer { group.cancelAll() }
-        return .works(try await client.version(timeout: .seconds(3)))
-      }
+      return .works(try await ContainerdProbe.version(containerdSocket, within: .seconds(3)))
     } catch {
       return .fails(WarrenError.message(of: error))
     }

@@ -32,17 +32,6 @@ struct RoleWatch: Service {
   let logger: Logger
   private let outcome = NIOLockedValueBox(Verdict.asBefore)
 
-  init(
-    identity: NodeIdentity, doubts: Doubts, renewal: CertificateRenewal, credentials: CurrentCredentials, agent: Agent?, logger: Logger
-  ) {
-    self.identity = identity
-    self.doubts = doubts
-    self.renewal = renewal
-    self.credentials = credentials
-    self.agent = agent
-    self.logger = logger
-  }
-
   /// For when it has returned.
   var verdict: Verdict { outcome.withLockedValue { $0 } }
 

@@ -13,12 +13,6 @@ struct LocalFirstSession: ManagerSession {
   /// Of the session that there is; nil when that is over the network.
   private let current = NIOLockedValueBox<Dispatcher?>(nil)
 
-  init(local: @escaping @Sendable () -> Dispatcher?, others: @escaping @Sendable () -> [ManagerAddress], network: NetworkSession) {
-    self.local = local
-    self.others = others
-    self.network = network
-  }
-
   func open(_ node: ClusterNode) async throws -> AsyncThrowingStream<Assignment, any Error> {
     let dispatcher = local()
     current.withLockedValue { $0 = dispatcher }

@@ -7,11 +7,10 @@ package struct Descriptor: Hashable, Sendable, Codable {
   package var platform: Platform?
   package var annotations: [String: String]?
 
-  package init(mediaType: String, digest: Digest, size: Int64, platform: Platform? = nil, annotations: [String: String]? = nil) {
+  package init(mediaType: String, digest: Digest, size: Int64, platform: Platform? = nil) {
     self.mediaType = mediaType
     self.digest = digest
     self.size = size
     self.platform = platform
-    self.annotations = annotations
   }
 }

@@ -32,8 +32,6 @@ package struct Digest: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var description: String { "sha256:\(hex)" }
-  /// The first 12 digits, for people.
-  package var short: String { String(hex.prefix(12)) }
 }
 
 extension Digest: Codable {

@@ -28,16 +28,16 @@ package struct ImageConfig: Hashable, Sendable {
   package init(platform: Platform) { self.platform = platform }
 }
 
-extension ImageConfig: Codable {
+extension ImageConfig: Decodable {
   /// A JSON object whose values carry nothing: `{"80/tcp": {}}`.
-  private struct Empty: Codable {}
+  private struct Empty: Decodable {}
 
-  private struct RootFS: Codable {
-    var type = "layers"
+  private struct RootFS: Decodable {
+    var type: String
     var diff_ids: [Digest]?
   }
 
-  private struct Execution: Codable {
+  private struct Execution: Decodable {
     var User: String?
     var ExposedPorts: [String: Empty]?
     var Env: [String]?
@@ -73,18 +73,5 @@ extension ImageConfig: Codable {
     if let shell = execution.Shell, !shell.isEmpty, let test = healthcheck?.test, test.first == "CMD-SHELL" {
       healthcheck?.test = ["CMD"] + shell + Array(test.dropFirst())
     }
-  }
-
-  package func encode(to encoder: any Encoder) throws {
-    func absent<C: Collection>(_ value: C) -> C? { value.isEmpty ? nil : value }
-    func keys(_ names: [String]) -> [String: Empty]? { absent(Dictionary(names.map { ($0, Empty()) }) { first, _ in first }) }
-    try platform.encode(to: encoder)
-    var container = encoder.container(keyedBy: CodingKeys.self)
-    try container.encodeIfPresent(created, forKey: .created)
-    try container.encode(RootFS(diff_ids: diffIDs), forKey: .rootfs)
-    let execution = Execution(
-      User: absent(user), ExposedPorts: keys(exposedPorts), Env: absent(env), Entrypoint: absent(entrypoint), Cmd: absent(command),
-      Volumes: keys(volumes), WorkingDir: absent(workingDirectory), Labels: absent(labels), StopSignal: stopSignal, Healthcheck: healthcheck)
-    try container.encode(execution, forKey: .config)
   }
 }

@@ -8,8 +8,6 @@ package struct ImageHealthcheck: Hashable, Sendable, Codable {
   package var startInterval: Int64?
   package var retries: Int?
 
-  package init(test: [String]) { self.test = test }
-
   private enum CodingKeys: String, CodingKey {
     case test = "Test"
     case interval = "Interval"

@@ -43,31 +43,8 @@ package struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     name + (tag.map { ":" + $0 } ?? "") + (digest.map { "@\($0)" } ?? "")
   }
 
-  /// As short as Docker shows it: `nginx:latest`, `user/app:1`, `ghcr.io/a/b:2`.
-  package var familiar: String {
-    guard registry == Self.defaultRegistry else { return description }
-    let library = "library/"
-    let path =
-      repository.hasPrefix(library) && !repository.dropFirst(library.count).contains("/") ? String(repository.dropFirst(library.count)) : repository
-    return path + (tag.map { ":" + $0 } ?? "") + (digest.map { "@\($0)" } ?? "")
-  }
-
   /// The same image pinned to the bytes a tag meant at some moment.
   package func pinned(to digest: Digest) -> ImageReference {
     ImageReference(registry: registry, repository: repository, tag: tag, digest: digest)
-  }
-}
-
-extension ImageReference: Codable {
-  package init(from decoder: any Decoder) throws {
-    let container = try decoder.singleValueContainer()
-    do { try self.init(container.decode(String.self)) } catch let error as OCIError {
-      throw DecodingError.dataCorruptedError(in: container, debugDescription: error.message)
-    }
-  }
-
-  package func encode(to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
-    try container.encode(description)
   }
 }

@@ -6,11 +6,10 @@ package struct Index: Hashable, Sendable, Codable {
   package var manifests: [Descriptor]
   package var annotations: [String: String]?
 
-  package init(mediaType: String? = MediaType.ociIndex, manifests: [Descriptor], annotations: [String: String]? = nil) {
+  package init(mediaType: String? = MediaType.ociIndex, manifests: [Descriptor]) {
     schemaVersion = 2
     self.mediaType = mediaType
     self.manifests = manifests
-    self.annotations = annotations
   }
 
   /// The manifest that runs best on `host`. An entry that names no platform is taken only when none that does fits;

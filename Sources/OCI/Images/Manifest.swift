@@ -8,12 +8,11 @@ package struct Manifest: Hashable, Sendable, Codable {
   package var layers: [Descriptor]
   package var annotations: [String: String]?
 
-  package init(mediaType: String?, config: Descriptor, layers: [Descriptor], annotations: [String: String]? = nil) {
+  package init(mediaType: String?, config: Descriptor, layers: [Descriptor]) {
     schemaVersion = 2
     self.mediaType = mediaType
     self.config = config
     self.layers = layers
-    self.annotations = annotations
   }
 
   /// Of all parts together: a pebibyte.

@@ -5,11 +5,10 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
   package var variant: String?
   package var osVersion: String?
 
-  package init(os: String, architecture: String, variant: String? = nil, osVersion: String? = nil) {
+  package init(os: String, architecture: String, variant: String? = nil) {
     self.os = os
     self.architecture = architecture
     self.variant = variant.flatMap { $0.isEmpty ? nil : $0 }
-    self.osVersion = osVersion
   }
 
   /// The platform this program was built for.

@@ -99,11 +99,7 @@ extension RuntimeSpec {
     package var quota: Int64?
     package var period: UInt64?
 
-    package init(shares: UInt64? = nil, quota: Int64? = nil, period: UInt64? = nil) {
-      self.shares = shares
-      self.quota = quota
-      self.period = period
-    }
+    package init() {}
   }
 
   package struct Pids: Codable, Hashable, Sendable {

@@ -8,7 +8,6 @@ extension RuntimeSpec {
 
     package enum Comparison: String, Codable, Sendable {
       case equal = "SCMP_CMP_EQ"
-      case notEqual = "SCMP_CMP_NE"
       case maskedEqual = "SCMP_CMP_MASKED_EQ"
       case greater = "SCMP_CMP_GT"
       case less = "SCMP_CMP_LT"
@@ -43,7 +42,6 @@ extension RuntimeSpec {
     }
 
     package var defaultAction: Action
-    package var defaultErrnoRet: UInt32?
     /// `SCMP_ARCH_X86_64`…
     package var architectures: [String]
     package var syscalls: [Rule]

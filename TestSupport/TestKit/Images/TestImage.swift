@@ -42,7 +42,7 @@ package struct TestImage: Sendable {
     return TestImage(name: name, layers: layers, command: command)
   }
 
-  package var configBytes: [UInt8] { Self.json(config) }
+  package var configBytes: [UInt8] { Self.json(ConfigDocument(config: config)) }
 
   package var manifest: Manifest {
     let config = configBytes

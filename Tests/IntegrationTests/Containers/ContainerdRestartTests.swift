@@ -56,29 +56,6 @@ import Testing
     }
   }
 
-  @Test func eventsTellStartExitAndOutOfMemory() async throws {
-    try await TemporaryContainerd.with { box in
-      let recipe = try await box.recipe("greedy", "") {
-        $0.limits.memoryBytes = 32 << 20
-        $0.spec.args = ["/bin/dd", "if=/dev/zero", "of=/dev/null", "bs=100M", "count=1"]
-      }
-      var seen: Set<String> = []
-      for await event in box.containers.events() {
-        switch event {
-        case .listed(let all):
-          #expect(all.isEmpty)
-          try await box.containers.create(recipe)
-          _ = try await box.containers.start("greedy")
-        case .started(let id, let pid): seen.insert(pid > 0 ? "started \(id)" : "")
-        case .exited(let id, let code, _): seen.insert("exited \(id) \(code)")
-        case .outOfMemory(let id): seen.insert("oom \(id)")
-        }
-        if seen.count == 3 { break }
-      }
-      #expect(seen == ["started greedy", "exited greedy 137", "oom greedy"])
-    }
-  }
-
   @Test func aDeadShimIsCleanedUp() async throws {
     try await TemporaryContainerd.with { box in
       let pid = try await box.start("web", "sleep 1000")

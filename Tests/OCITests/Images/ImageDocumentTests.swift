@@ -20,8 +20,6 @@ import Testing
     #expect(config.stopSignal == "SIGQUIT" && config.exposedPorts == ["53/udp", "80/tcp"] && config.volumes == ["/data"])
     #expect(config.labels == ["x": "y"] && config.diffIDs.map(\.description) == [Self.digest])
     #expect(config.healthcheck?.test == ["CMD-SHELL", "true"] && config.healthcheck?.interval == 1_000_000_000 && config.healthcheck?.retries == 3)
-    let again = try JSONDecoder().decode(ImageConfig.self, from: JSONEncoder().encode(config))
-    #expect(again == config)
   }
 
   @Test func checksRunInTheImagesShell() throws {

@@ -5,28 +5,27 @@ import Testing
   static let digest = "sha256:" + String(repeating: "a1", count: 32)
 
   @Test(arguments: [
-    ("nginx", "docker.io/library/nginx:latest", "nginx:latest"),
-    ("nginx:1.25", "docker.io/library/nginx:1.25", "nginx:1.25"),
-    ("user/app", "docker.io/user/app:latest", "user/app:latest"),
-    ("docker.io/nginx", "docker.io/library/nginx:latest", "nginx:latest"),
-    ("index.docker.io/library/nginx", "docker.io/library/nginx:latest", "nginx:latest"),
-    ("docker.io/library/a/b", "docker.io/library/a/b:latest", "library/a/b:latest"),
-    ("localhost/app", "localhost/app:latest", "localhost/app:latest"),
-    ("localhost:5000/app:v1", "localhost:5000/app:v1", "localhost:5000/app:v1"),
-    ("127.0.0.1:5000/a/b", "127.0.0.1:5000/a/b:latest", "127.0.0.1:5000/a/b:latest"),
-    ("[::1]:5000/app", "[::1]:5000/app:latest", "[::1]:5000/app:latest"),
-    ("[2001:db8::1]/app", "[2001:db8::1]/app:latest", "[2001:db8::1]/app:latest"),
-    ("ghcr.io/Team/app".lowercased(), "ghcr.io/team/app:latest", "ghcr.io/team/app:latest"),
-    ("REGISTRY/app", "REGISTRY/app:latest", "REGISTRY/app:latest"),
-    ("a__b/c-d.e---f", "docker.io/a__b/c-d.e---f:latest", "a__b/c-d.e---f:latest"),
-    ("nginx@\(digest)", "docker.io/library/nginx@\(digest)", "nginx@\(digest)"),
-    ("nginx:1@\(digest)", "docker.io/library/nginx:1@\(digest)", "nginx:1@\(digest)"),
-    ("nginx:_x.Y-9", "docker.io/library/nginx:_x.Y-9", "nginx:_x.Y-9"),
+    ("nginx", "docker.io/library/nginx:latest"),
+    ("nginx:1.25", "docker.io/library/nginx:1.25"),
+    ("user/app", "docker.io/user/app:latest"),
+    ("docker.io/nginx", "docker.io/library/nginx:latest"),
+    ("index.docker.io/library/nginx", "docker.io/library/nginx:latest"),
+    ("docker.io/library/a/b", "docker.io/library/a/b:latest"),
+    ("localhost/app", "localhost/app:latest"),
+    ("localhost:5000/app:v1", "localhost:5000/app:v1"),
+    ("127.0.0.1:5000/a/b", "127.0.0.1:5000/a/b:latest"),
+    ("[::1]:5000/app", "[::1]:5000/app:latest"),
+    ("[2001:db8::1]/app", "[2001:db8::1]/app:latest"),
+    ("ghcr.io/Team/app".lowercased(), "ghcr.io/team/app:latest"),
+    ("REGISTRY/app", "REGISTRY/app:latest"),
+    ("a__b/c-d.e---f", "docker.io/a__b/c-d.e---f:latest"),
+    ("nginx@\(digest)", "docker.io/library/nginx@\(digest)"),
+    ("nginx:1@\(digest)", "docker.io/library/nginx:1@\(digest)"),
+    ("nginx:_x.Y-9", "docker.io/library/nginx:_x.Y-9"),
   ])
-  func normalises(text: String, full: String, familiar: String) throws {
+  func normalises(text: String, full: String) throws {
     let reference = try ImageReference(text)
     #expect(reference.description == full)
-    #expect(reference.familiar == familiar)
     #expect(try ImageReference(full) == reference)
   }
 
