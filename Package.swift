@@ -151,7 +151,7 @@ let package = Package(
       [
         "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
         .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging,
-        .nioCore, .nioPosix,
+        "Sockets", .nioCore, .nioPosix,
         .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
@@ -160,7 +160,8 @@ let package = Package(
       "VolumeStorage",
       ["ChildProcess", "CLinux", "ClusterModel", "FileCopy", .asyncAlgorithms, .crypto, .systemPackage]),
     library(
-      "HealthProbes", ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix]),
+      "HealthProbes",
+      ["CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP1, .nioHTTP2, .nioPosix, .protobuf]),
     library("Manifests", ["ClusterModel", "OCI", .yams], small),
     .target(
       name: "Dashboard",

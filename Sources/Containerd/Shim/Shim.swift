@@ -66,7 +66,7 @@ struct Shim: Sendable, Equatable {
       channel.eventLoop.makeCompletedFuture { try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel) }
     }
     let payload = try await channel.executeThenClose { inbound, outbound in
-      try await outbound.write(ByteBuffer(bytes: call.frame))
+      try await outbound.write(ByteBuffer(bytes: call.frame()))
       var received: [UInt8] = []
       for try await part in inbound {
         received += part.readableBytesView

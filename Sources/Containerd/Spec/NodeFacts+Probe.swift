@@ -3,6 +3,7 @@ import ClusterModel
 import FoundationEssentials
 import Glibc
 import OCI
+import Sockets
 
 extension NodeFacts {
   /// Looks at this node and at the containerd behind the socket.
@@ -56,26 +57,15 @@ extension NodeFacts {
 
   /// The process that listens on the socket: containerd, whose children the containers are.
   static func peerPID(_ socketPath: String) -> Int32? {
-    let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    let fits = withUnsafeMutableBytes(of: &address.sun_path) { bytes -> Bool in
-      guard socketPath.utf8.count < bytes.count else { return false }
-      bytes.copyBytes(from: socketPath.utf8)
-      return true
-    }
-    guard fits else { return nil }
-    let connected = withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) }
-    }
-    guard connected == 0 else { return nil }
+    guard let socket = try? Socket(AF_UNIX, .stream) else { return nil }
+    do { try socket.connect(to: RawAddress(path: socketPath)) } catch { return nil }
     // struct ucred: pid, uid, gid.
     var credentials: (Int32, UInt32, UInt32) = (0, 0, 0)
     var length = socklen_t(MemoryLayout.size(ofValue: credentials))
-    guard getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &length) == 0, credentials.0 > 0 else { return nil }
-    return credentials.0
+    let result = withExtendedLifetime(socket) {
+      getsockopt($0.descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &length)
+    }
+    return result == 0 && credentials.0 > 0 ? credentials.0 : nil
   }
 
   /// - Parameter limits: the content of `/proc/<pid>/limits`.

@@ -5,8 +5,8 @@ import Testing
 @testable import Containerd
 
 struct ShimTests {
-  @Test func theRequestsFrame() {
-    let frame = TTRPCCall(service: "s", method: "Wait", payload: [10, 1, 120]).frame
+  @Test func theRequestsFrame() throws {
+    let frame = try TTRPCCall(service: "s", method: "Wait", payload: [10, 1, 120]).frame()
     let message: [UInt8] = [10, 1, 0x73, 18, 4, 0x57, 0x61, 0x69, 0x74, 26, 3, 10, 1, 120]
     #expect(frame == [0, 0, 0, 14, 0, 0, 0, 1, 1, 0] + message)
   }
