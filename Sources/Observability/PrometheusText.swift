@@ -14,6 +14,11 @@ enum PrometheusText {
     return text
   }
 
+  /// A gauge with these series; empty without any.
+  static func gauge(_ name: String, _ series: [(labels: [(String, String)], value: Double)]) -> String {
+    series.isEmpty ? "" : "# TYPE \(name) gauge\n" + series.map { line(name, labels($0.labels), $0.value) }.joined()
+  }
+
   /// One metric with one value and no labels.
   static func single(_ name: String, _ kind: MetricSeries.Kind, _ value: Double) -> String {
     "# TYPE \(name) \(kind.rawValue)\n" + line(name, "", value)

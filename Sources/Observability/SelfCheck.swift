@@ -19,10 +19,8 @@ package struct SelfCheck: Sendable {
       return nil
     } catch is DeadlineExceeded {
       return "no answer within \(patience)"
-    } catch let error as WarrenError {
-      return error.message
     } catch {
-      return "\(error)"
+      return WarrenError.message(of: error)
     }
   }
 }

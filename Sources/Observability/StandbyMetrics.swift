@@ -2,12 +2,9 @@
 enum StandbyMetrics {
   /// - Parameter ages: by volume. One without a copy is infinitely old, so one alerting rule covers both.
   static func render(_ ages: [String: Duration?]) -> String {
-    if ages.isEmpty { return "" }
-    var text = "# TYPE warren_standby_age_seconds gauge\n"
-    for (volume, age) in ages.sorted(by: { $0.key < $1.key }).prefix(PrometheusRegistry.seriesLimit) {
-      let labels = PrometheusText.labels([("volume", volume)])
-      text += PrometheusText.line("warren_standby_age_seconds", labels, age.map { $0 / .seconds(1) } ?? .infinity)
+    let series = ages.sorted { $0.key < $1.key }.prefix(PrometheusRegistry.seriesLimit).map { volume, age in
+      ([("volume", volume)], age.map { $0 / .seconds(1) } ?? Double.infinity)
     }
-    return text
+    return PrometheusText.gauge("warren_standby_age_seconds", series)
   }
 }

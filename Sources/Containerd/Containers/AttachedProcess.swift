@@ -8,7 +8,7 @@ import SwiftProtobuf
 ///
 /// The pipes are open before the process is made, and it starts only when the client is there, so no byte is lost.
 package final class AttachedProcess: Sendable {
-  private typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
+  private typealias Outputs = ExecProcess.Outputs
 
   /// containerd takes the empty exec id for the first process.
   private let process: ExecProcess
@@ -29,10 +29,7 @@ package final class AttachedProcess: Sendable {
     let process = ExecProcess(
       containers: containers, containerID: recipe.id, execID: "", hasTerminal: prepared.hasTerminal,
       leavesNoZombies: false, fifos: fifos)
-    streams = ExecProcess.Streams(
-      stdin: try await process.writer(fifos.openForWriting()),
-      stdout: try await process.reader(fifos.openForReading(fifos.stdout)),
-      stderr: fifos.hasErrorStream ? try await process.reader(fifos.openForReading(fifos.stderr)) : nil)
+    streams = try await process.openStreams()
     self.process = process
     stopGrace = recipe.spec.stopGrace
     let limits = containers.logLimits(of: recipe)
@@ -56,7 +53,10 @@ package final class AttachedProcess: Sendable {
     // It ends with the container, whether or not the client stays.
     Task { await copy(input, to: outputs) }
     attached.continuation.finish()
-    let client = Client(outputs: outputs, of: self)
+    let client = ExecProcess.Reading(outputs) {
+      outputs.finish()
+      Task { await self.stop() }
+    }
     return AsyncThrowingStream { try await client.next() }
   }
 
@@ -72,7 +72,7 @@ package final class AttachedProcess: Sendable {
   package func close() {
     process.fifos.remove()
     guard take() else { return }
-    for channel in [streams.stdin, streams.stdout.channel, streams.stderr?.channel] { channel?.close(promise: nil) }
+    streams.close()
     log.withLockedValue { $0?.close() }
   }
 
@@ -117,12 +117,10 @@ package final class AttachedProcess: Sendable {
   }
 
   private func read(_ channel: ExecProcess.Reader?, as stream: LogLine.Stream, to outputs: Outputs) async {
-    try? await channel?.executeThenClose { inbound, _ in
-      for try await buffer in inbound {
-        let bytes = Array(buffer: buffer)
-        log.withLockedValue { $0?.append(bytes, to: stream) }
-        await outputs.send(stream == .stdout ? .stdout(bytes) : .stderr(bytes))
-      }
+    guard let channel else { return }
+    try? await process.read(channel) { bytes in
+      log.withLockedValue { $0?.append(bytes, to: stream) }
+      await outputs.send(stream == .stdout ? .stdout(bytes) : .stderr(bytes))
     }
   }
 
@@ -136,27 +134,6 @@ package final class AttachedProcess: Sendable {
         guard (error as? WarrenError)?.code == .unavailable else { return }
         try? await Task.sleep(for: .seconds(1))
       }
-    }
-  }
-
-  /// Lives as long as the output has a reader.
-  private final class Client: Sendable {
-    private let outputs: Outputs
-    private let owner: AttachedProcess
-
-    init(outputs: Outputs, of owner: AttachedProcess) {
-      self.outputs = outputs
-      self.owner = owner
-    }
-
-    deinit {
-      outputs.finish()
-      Task { [owner] in await owner.stop() }
-    }
-
-    func next() async throws -> ExecOutput? {
-      var iterator = outputs.makeAsyncIterator()
-      return try await iterator.next()
     }
   }
 }

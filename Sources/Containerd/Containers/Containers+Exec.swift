@@ -44,7 +44,7 @@ extension Containers {
   package func cleanUp() {
     let directory = configuration.runDirectory + "/exec"
     try? FileManager.default.removeItem(atPath: directory)
-    for name in (try? FileManager.default.contentsOfDirectory(atPath: configuration.runDirectory)) ?? [] where name.hasPrefix("image-") {
+    for name in fileNames(in: configuration.runDirectory) where name.hasPrefix("image-") {
       Self.unmountImage(at: "\(configuration.runDirectory)/\(name)")
     }
   }

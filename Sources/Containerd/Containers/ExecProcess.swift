@@ -19,6 +19,8 @@ struct ExecProcess: Sendable {
     var stderr: Reader?
     /// The command's, on the node; also the number of the session and process group that it leads, as the runtime starts it with setsid(2).
     var pid: Int32 = 0
+
+    func close() { for channel in [stdin, stdout.channel, stderr?.channel] { channel?.close(promise: nil) } }
   }
 
   let containers: Containers
@@ -33,15 +35,19 @@ struct ExecProcess: Sendable {
   /// More pieces than pipes and channels hold.
   private static let mostLeft = 64
 
-  func start(_ process: RuntimeSpec.Process, size: TerminalSize?) async throws -> Streams {
-    var streams = Streams(
+  func openStreams() async throws -> Streams {
+    Streams(
       stdin: try await writer(fifos.openForWriting()), stdout: try await reader(fifos.openForReading(fifos.stdout)),
       stderr: fifos.hasErrorStream ? try await reader(fifos.openForReading(fifos.stderr)) : nil)
+  }
+
+  func start(_ process: RuntimeSpec.Process, size: TerminalSize?) async throws -> Streams {
+    var streams = try await openStreams()
     do {
       streams.pid = try await start(process)
     } catch {
       // A command that cannot be started leaves nobody who would close them.
-      for channel in [streams.stdin, streams.stdout.channel, streams.stderr?.channel] { channel?.close(promise: nil) }
+      streams.close()
       throw error
     }
     if hasTerminal, let size { try? await resize(size) }
@@ -73,23 +79,22 @@ struct ExecProcess: Sendable {
 
   func run(_ streams: Streams, input: AsyncStream<ExecInput>) -> AsyncThrowingStream<ExecOutput, any Error> {
     let outputs = Outputs()
-    let reader = Reading(
-      outputs: outputs,
-      command: Task {
-        do {
-          let code = try await withTaskCancellationHandler {
-            try await copy(streams, input: input, to: outputs)
-          } onCancel: {
-            streams.stdin.close(promise: nil)
-          }
-          await remove()
-          await outputs.send(.exit(code))
-          outputs.finish()
-        } catch {
-          await abort(streams.pid)
-          outputs.fail(error)
+    let command = Task {
+      do {
+        let code = try await withTaskCancellationHandler {
+          try await copy(streams, input: input, to: outputs)
+        } onCancel: {
+          streams.stdin.close(promise: nil)
         }
-      })
+        await remove()
+        await outputs.send(.exit(code))
+        outputs.finish()
+      } catch {
+        await abort(streams.pid)
+        outputs.fail(error)
+      }
+    }
+    let reader = Reading(outputs) { command.cancel() }
     return AsyncThrowingStream { try await reader.next() }
   }
 
@@ -104,19 +109,19 @@ struct ExecProcess: Sendable {
   }
 
   /// A command whose output is not taken waits, as it would for a slow terminal.
-  private typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
+  typealias Outputs = AsyncThrowingChannel<ExecOutput, any Error>
 
   /// Ends the command when its reader lets go of it.
-  private final class Reading: Sendable {
+  final class Reading: Sendable {
     private let outputs: Outputs
-    private let command: Task<Void, Never>
+    private let endCommand: @Sendable () -> Void
 
-    init(outputs: Outputs, command: Task<Void, Never>) {
+    init(_ outputs: Outputs, endCommand: @escaping @Sendable () -> Void) {
       self.outputs = outputs
-      self.command = command
+      self.endCommand = endCommand
     }
 
-    deinit { command.cancel() }
+    deinit { endCommand() }
 
     func next() async throws -> ExecOutput? {
       var iterator = outputs.makeAsyncIterator()
@@ -181,7 +186,7 @@ struct ExecProcess: Sendable {
     for await case .resize(let size) in input { try? await resize(size) }
   }
 
-  private func read(_ channel: Reader, _ handle: @Sendable ([UInt8]) async -> Void) async throws {
+  func read(_ channel: Reader, _ handle: @Sendable ([UInt8]) async -> Void) async throws {
     try await channel.executeThenClose { inbound, _ in
       for try await buffer in inbound { await handle(Array(buffer: buffer)) }
     }

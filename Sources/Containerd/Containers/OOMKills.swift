@@ -1,5 +1,3 @@
-import FoundationEssentials
-
 /// Asks the kernel how many processes of a cgroup it has killed for want of memory.
 ///
 /// The cgroup outlives its processes until the container is deleted, so this still answers when the event was missed.
@@ -7,8 +5,7 @@ enum OOMKills {
   /// - Parameter cgroup: absolute, as in the container's spec. 0 when it cannot be read.
   static func count(cgroup: String) async -> Int {
     for file in ["/sys/fs/cgroup\(cgroup)/memory.events", "/sys/fs/cgroup/memory\(cgroup)/memory.oom_control"] {
-      guard let data = FileManager.default.contents(atPath: file) else { continue }
-      return parse(String(decoding: data, as: UTF8.self))
+      if let text = fileText(file) { return parse(text) }
     }
     return 0
   }

@@ -46,7 +46,7 @@ struct ProcessTree {
 
   /// Zombies included.
   private static func children(of pid: Int32) -> [Int32] {
-    let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/task")) ?? []
+    let threads = fileNames(in: "/proc/\(pid)/task")
     return threads.flatMap { kernelText("/proc/\(pid)/task/\($0)/children").split(separator: " ").compactMap { Int32($0) } }
   }
 }

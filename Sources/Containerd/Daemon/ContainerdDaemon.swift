@@ -65,7 +65,7 @@ package struct ContainerdDaemon: Sendable {
   }
 
   private static func choice(in directory: String) -> Choice? {
-    FileManager.default.contents(atPath: directory + "/choice").flatMap { Choice(rawValue: String(decoding: $0, as: UTF8.self)) }
+    fileText(directory + "/choice").flatMap(Choice.init)
   }
 
   private static func makeOwn(_ configuration: Configuration, logger: Logger) throws -> ContainerdDaemon {

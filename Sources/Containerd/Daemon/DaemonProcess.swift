@@ -10,9 +10,7 @@ struct DaemonProcess: Sendable {
   ///
   /// - Returns: nil when it is gone, or its number now belongs to another program.
   init?(running pid: Int32, commandContains text: String) {
-    guard pid > 1, let command = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline"),
-      String(decoding: command, as: UTF8.self).contains(text)
-    else { return nil }
+    guard pid > 1, fileText("/proc/\(pid)/cmdline")?.contains(text) == true else { return nil }
     self.pid = pid
   }
 

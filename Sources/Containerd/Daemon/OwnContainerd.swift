@@ -66,7 +66,7 @@ struct OwnContainerd: Sendable {
 
   /// Takes over what an earlier Warren has left running.
   private func adopt() async throws -> DaemonProcess? {
-    let text = FileManager.default.contents(atPath: pidFile).map { String(decoding: $0, as: UTF8.self) }
+    let text = fileText(pidFile)
     guard let pid = text.flatMap({ Int32($0) }), let process = DaemonProcess(running: pid, commandContains: configFile) else { return nil }
     let begun = ContinuousClock.now
     while process.isRunning {

@@ -13,9 +13,11 @@ struct ContentStore: Sendable {
   static let maximumDocument = 8 << 20
 
   /// The size of a blob, or nil if it is not there.
-  func size(of digest: Digest) async throws -> Int64? {
+  func size(of digest: Digest) async throws -> Int64? { try await info(of: digest)?.size }
+
+  func info(of digest: Digest) async throws -> Containerd_Services_Content_V1_Info? {
     try await unlessMissing {
-      try await client.unary("look up content \(digest)", client.content.info) { $0.digest = "\(digest)" }.info.size
+      try await client.unary("look up content \(digest)", client.content.info) { $0.digest = "\(digest)" }.info
     }
   }
 

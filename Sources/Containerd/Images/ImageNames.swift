@@ -25,11 +25,7 @@ struct ImageNames: Sendable {
   /// Whether a registry had it. Otherwise this node may have the only copy.
   func isPulled(_ entry: Entry) async throws -> Bool {
     if let source = entry.source { return source == .registry }
-    let labels = try await unlessMissing {
-      try await client.unary("look up content \(entry.target.digest)", client.content.info) {
-        $0.digest = "\(entry.target.digest)"
-      }.info.labels
-    }
+    let labels = try await ContentStore(client: client).info(of: entry.target.digest)?.labels
     return labels?.keys.contains { $0.hasPrefix("containerd.io/distribution.source.") } ?? false
   }
 
@@ -88,8 +84,8 @@ struct ImageNames: Sendable {
   private static func entry(_ image: Containerd_Services_Images_V1_Image) throws -> Entry {
     let target = Descriptor(mediaType: image.target.mediaType, digest: try Digest(image.target.digest), size: image.target.size)
     return Entry(
-      name: image.name, target: target, createdAt: Timestamp(seconds: image.createdAt.seconds, nanoseconds: image.createdAt.nanos),
-      usedAt: Timestamp(seconds: image.updatedAt.seconds, nanoseconds: image.updatedAt.nanos),
+      name: image.name, target: target, createdAt: Timestamp(image.createdAt),
+      usedAt: Timestamp(image.updatedAt),
       source: image.labels[sourceLabel].flatMap(Source.init))
   }
 }

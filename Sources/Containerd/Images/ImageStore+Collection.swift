@@ -8,13 +8,12 @@ extension ImageStore {
   package func noteUse(of references: Set<String>) async {
     let before = used
     used = Self.normalize(references)
-    for name in before.subtracting(used) { try? await ImageNames(client: client).touch(name) }
+    for name in before.subtracting(used) { try? await names.touch(name) }
   }
 
   /// Removes pulled images that are not in use, least recently used first. Images from archives always stay.
   /// - Parameter inUse: asked again after each removal, because tasks arrive meanwhile.
   package func collect(while needsSpace: @Sendable () -> Bool, inUse: @Sendable () async throws -> Set<String>) async throws {
-    let names = ImageNames(client: client)
     var kept = Self.normalize(try await inUse())
     for entry in try await names.all().sorted(by: { $0.usedAt < $1.usedAt }) where needsSpace() && !kept.contains(entry.name) {
       guard await !pulls.references.contains(entry.name), try await names.isPulled(entry) else { continue }

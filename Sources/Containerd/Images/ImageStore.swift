@@ -18,6 +18,7 @@ package actor ImageStore {
   /// Names that were in use at the last `noteUse`, or asked for since.
   var used: Set<String> = []
   var containerdRoot: String?
+  var names: ImageNames { ImageNames(client: client) }
 
   /// - Parameters:
   ///   - snapshotter: nil to use overlayfs, or native where that does not work.
@@ -92,7 +93,6 @@ package actor ImageStore {
 
   /// - Throws: `notFound` unless this node has it from an archive.
   package func export(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
-    let names = ImageNames(client: client)
     guard let entry = try await names.entry("\(try Self.parse(reference))"), try await !names.isPulled(entry) else {
       throw WarrenError(.notFound, "no image \(reference) was loaded on this node")
     }
@@ -142,7 +142,7 @@ package actor ImageStore {
     let installer = try await installer()
     let used = Self.normalize(inUse)
     var images: [NodeImage] = []
-    for entry in try await ImageNames(client: client).all() {
+    for entry in try await names.all() {
       // An image whose content is incomplete, or for another platform, is still listed: it can be removed.
       let size = (try? await installer.parts(of: entry.target, name: entry.name).size) ?? entry.target.size
       images.append(
@@ -155,7 +155,7 @@ package actor ImageStore {
   /// - Throws: `WarrenError` `.notFound`.
   package func remove(_ reference: String) async throws {
     let reference = try Self.parse(reference)
-    guard try await ImageNames(client: client).remove("\(reference)", collect: true) else {
+    guard try await names.remove("\(reference)", collect: true) else {
       throw WarrenError(.notFound, "there is no image \(reference) on this node: see warren image list.")
     }
     logger.info("image.removed", metadata: ["image": "\(reference)"])
@@ -165,7 +165,6 @@ package actor ImageStore {
   /// - Parameter inUse: references that must stay. Asked before each removal: one waits for containerd to collect, and tasks come meanwhile.
   /// - Returns: the names removed, and the bytes freed: of content, and of what was unpacked from it.
   package func prune(inUse: @Sendable () async throws -> Set<String>) async throws -> (references: [String], freedBytes: Int64) {
-    let names = ImageNames(client: client)
     let before = try await footprint()
     var removed: [String] = []
     for entry in try await names.all() {
@@ -207,12 +206,12 @@ package actor ImageStore {
     let installer = try await installer()
     let tagged = reference.digest == nil ? nil : reference.tag.map { "\(reference.name):\($0)" }
     for name in ["\(reference)", tagged].compactMap({ $0 }) {
-      guard let entry = try await ImageNames(client: client).entry(name) else { continue }
+      guard let entry = try await names.entry(name) else { continue }
       if let digest = reference.digest, digest != entry.target.digest { continue }
       var image = try await installed(entry, installer)
       if image == nil { image = try await unlessMissing { @Sendable in try await self.unpackAgain(entry, installer) } }
       guard var image else { continue }
-      image.isPulled = try await ImageNames(client: client).isPulled(entry)
+      image.isPulled = try await names.isPulled(entry)
       return image
     }
     return nil

@@ -23,7 +23,7 @@ package enum LogDriver {
   /// What containerd is given as a task's stdout. Exactly one query key: the shim passes keys in no fixed order.
   static func uri(program: String, directory: String, limits: LogLimits) -> String {
     let value = "\(limits.bytesPerFile),\(limits.files),\(directory)"
-    return "binary://\(escaped(program))?\(argument)=\(escaped(value))"
+    return "binary://\(program.percentEncoded(keeping: "/,"))?\(argument)=\(value.percentEncoded(keeping: "/,"))"
   }
 
   /// Runs the driver when the arguments ask for it.
@@ -63,7 +63,7 @@ package enum LogDriver {
       let hasPartial = framings.contains { !$0.partial.isEmpty }
       let ready = poll(&sources, 2, hasPartial ? pauseMilliseconds : -1)
       if ready < 0, errno != EINTR { return }
-      let time = now().logText
+      let time = OutputLog.time
       for index in sources.indices {
         if ready == 0 { framings[index].flush(isComplete: false, time: time, to: &output) }
         guard ready > 0, sources[index].fd >= 0, sources[index].revents != 0 else { continue }
@@ -81,17 +81,5 @@ package enum LogDriver {
         output.removeAll(keepingCapacity: output.capacity <= readSize * 2)
       }
     }
-  }
-
-  private static func now() -> Timestamp {
-    Timestamp(nanosecondsSinceEpoch: clinux_realtime())
-  }
-
-  /// RFC 3986, section 2.3, and `/`.
-  private static func escaped(_ text: String) -> String {
-    let plain = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~/,".utf8)
-    let digits = Array("0123456789ABCDEF".utf8)
-    return String(
-      decoding: text.utf8.flatMap { plain.contains($0) ? [$0] : [UInt8(ascii: "%"), digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
   }
 }

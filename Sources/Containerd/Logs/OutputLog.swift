@@ -8,7 +8,7 @@ struct OutputLog {
 
   init(directory: String, limits: LogLimits) { file = LogFile(directory: directory, limits: limits) }
 
-  private static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
+  static var time: [UInt8] { Timestamp(nanosecondsSinceEpoch: clinux_realtime()).logText }
 
   mutating func append(_ bytes: [UInt8], to stream: LogLine.Stream) {
     var records: [UInt8] = []

@@ -101,7 +101,7 @@ actor RegistryAuthorizer {
   }
 
   private func refusal(_ message: String) -> RegistryFailure {
-    RegistryFailure(error: WarrenError(.unauthenticated, message), isTransient: false)
+    RegistryFailure(.unauthenticated, message)
   }
 
   private static func basic(_ user: String, _ password: String) -> String {
@@ -110,14 +110,6 @@ actor RegistryAuthorizer {
 
   /// `application/x-www-form-urlencoded`
   private static func form(_ fields: [(String, String)]) -> String {
-    let plain = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~".utf8)
-    func encode(_ text: String) -> String {
-      text.utf8.map { byte in
-        if plain.contains(byte) { return String(Unicode.Scalar(byte)) }
-        let hex = String(byte, radix: 16, uppercase: true)
-        return "%" + (hex.count == 1 ? "0" : "") + hex
-      }.joined()
-    }
-    return fields.map { "\(encode($0.0))=\(encode($0.1))" }.joined(separator: "&")
+    fields.map { "\($0.percentEncoded())=\($1.percentEncoded())" }.joined(separator: "&")
   }
 }

@@ -70,9 +70,8 @@ extension RegistryClient {
 
   static func collect(_ response: HTTPClientResponse, limit: Int, endpoint: RegistryEndpoint, subject: String) async throws -> [UInt8] {
     let tooLarge = RegistryFailure(
-      error: WarrenError(
-        .resourceExhausted, "\(subject) is larger than \(limit >> 20) MiB, which is refused: the registry \(endpoint.authority) is broken."),
-      isTransient: false)
+      .resourceExhausted,
+      "\(subject) is larger than \(limit >> 20) MiB, which is refused: the registry \(endpoint.authority) is broken.")
     if let length = response.headers.first(name: "Content-Length").flatMap({ Int($0) }), length > limit { throw tooLarge }
     do { return Array(try await response.body.collect(upTo: limit).readableBytesView) } catch is NIOTooManyBytesError { throw tooLarge } catch {
       try Task.checkCancellation()

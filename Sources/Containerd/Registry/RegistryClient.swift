@@ -35,7 +35,7 @@ package struct RegistryClient: Sendable {
     for registry: String, _ configuration: RegistryConfiguration, pause: @escaping Pause = { try await Task.sleep(for: $0) },
     _ body: (RegistryClient) async throws -> R
   ) async throws -> R {
-    let connections = RegistryConnections(proxies: configuration.proxies)
+    let connections = RegistryConnections()
     do {
       let result = try await body(RegistryClient(registry: registry, configuration: configuration, connections: connections, pause: pause))
       await connections.shutdown()
@@ -90,9 +90,8 @@ package struct RegistryClient: Sendable {
     // Who could not be asked knows less of the image than a server that answered.
     guard var failure = failures.last(where: { !$0.isUnanswered }) ?? failures.last else {
       throw RegistryFailure(
-        error: WarrenError(
-          .failedPrecondition, "no server is configured to \(capability.rawValue) images of \(registry): correct certs.d/\(registry)/hosts.toml."),
-        isTransient: false)
+        .failedPrecondition,
+        "no server is configured to \(capability.rawValue) images of \(registry): correct certs.d/\(registry)/hosts.toml.")
     }
     // The registry itself comes last: when it has answered, no mirror is worth waiting for.
     if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }

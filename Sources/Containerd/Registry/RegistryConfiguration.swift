@@ -25,8 +25,8 @@ package struct RegistryConfiguration: Sendable {
     for directory in hostDirectories {
       for folder in Self.folders(for: registry).map({ "\(directory)/\($0)" }) {
         let hosts = "\(folder)/hosts.toml"
-        if let data = FileManager.default.contents(atPath: hosts) {
-          return try HostsFile.endpoints(String(decoding: data, as: UTF8.self), path: hosts, registry: registry)
+        if let text = fileText(hosts) {
+          return try HostsFile.endpoints(text, path: hosts, registry: registry)
         }
         let tls = Self.certificates(in: folder)
         if tls != RegistryTLS() {
@@ -57,7 +57,7 @@ package struct RegistryConfiguration: Sendable {
   /// https://docs.docker.com/engine/security/certificates/
   private static func certificates(in folder: String) -> RegistryTLS {
     var tls = RegistryTLS()
-    let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
+    let names = fileNames(in: folder).sorted()
     tls.authorities = names.filter { $0.hasSuffix(".crt") }.map { "\(folder)/\($0)" }
     tls.clients = names.filter { $0.hasSuffix(".cert") }.map { name in
       .init(certificate: "\(folder)/\(name)", key: "\(folder)/\(name.dropLast(4))key")

@@ -1,15 +1,9 @@
 import AsyncHTTPClient
-import ClusterModel
 import NIOConcurrencyHelpers
 
 /// The connections of one pull: direct ones, and those through each proxy that is needed.
 final class RegistryConnections: Sendable {
-  private let proxies: ProxySettings
   private let clients = NIOLockedValueBox<[ProxySettings.Proxy?: HTTPClient]>([:])
-
-  init(proxies: ProxySettings) { self.proxies = proxies }
-
-  func proxy(for url: String) throws(WarrenError) -> ProxySettings.Proxy? { try proxies.proxy(for: url) }
 
   func client(through proxy: ProxySettings.Proxy?) -> HTTPClient {
     clients.withLockedValue { clients in

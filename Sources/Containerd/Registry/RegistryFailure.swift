@@ -66,3 +66,8 @@ struct RegistryFailure: Error {
     return text.flatMap { $0.isEmpty ? nil : String($0.prefix(500)) }
   }
 }
+
+extension RegistryFailure {
+  /// One that asking again does not help.
+  init(_ code: WarrenError.Code, _ message: String) { self.init(error: WarrenError(code, message), isTransient: false) }
+}

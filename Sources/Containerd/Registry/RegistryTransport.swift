@@ -32,21 +32,18 @@ struct RegistryTransport: Sendable {
       guard [301, 302, 303, 307, 308].contains(response.status.code) else { return (response, url) }
       guard let location = response.headers.first(name: "Location"), let next = Self.resolve(location, against: url) else {
         throw RegistryFailure(
-          error: WarrenError(.unavailable, "the registry \(name) sent a redirect that leads nowhere: report it to whoever runs it."),
-          isTransient: false)
+          .unavailable, "the registry \(name) sent a redirect that leads nowhere: report it to whoever runs it.")
       }
       guard !(url.hasPrefix("https://") && next.hasPrefix("http://")) else {
         throw RegistryFailure(
-          error: WarrenError(
-            .permissionDenied, "the registry \(name) redirects from https to http, which is refused: correct the registry."),
-          isTransient: false)
+          .permissionDenied,
+          "the registry \(name) redirects from https to http, which is refused: correct the registry.")
       }
       keepsBody = keepsBody && response.status.code >= 307 && Self.origin(of: next) == Self.origin(of: url)
       url = next
     }
     throw RegistryFailure(
-      error: WarrenError(.unavailable, "the registry \(name) redirects more than 5 times: report it to whoever runs it."),
-      isTransient: false)
+      .unavailable, "the registry \(name) redirects more than 5 times: report it to whoever runs it.")
   }
 
   /// What is known of the TLS of the server at `url`. Another one than `endpoint`, where a registry redirects to or where its tokens come
@@ -66,10 +63,10 @@ struct RegistryTransport: Sendable {
     guard URL(string: request.url)?.port ?? 0 <= UInt16.max else {
       let authority = Self.authority(of: request.url)
       throw RegistryFailure(
-        error: WarrenError(.unavailable, "the registry \(name) leads to \(authority), whose port is too large: report it to whoever runs it."),
-        isTransient: false)
+        .unavailable,
+        "the registry \(name) leads to \(authority), whose port is too large: report it to whoever runs it.")
     }
-    let proxy = try connections.proxy(for: request.url)
+    let proxy = try configuration.proxies.proxy(for: request.url)
     do { return try await connections.client(through: proxy).execute(request, deadline: .distantFuture) } catch {
       try Task.checkCancellation()
       var failure = Self.failure(error, name: name, proxy: proxy)

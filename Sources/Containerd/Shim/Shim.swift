@@ -35,7 +35,7 @@ struct Shim: Sendable, Equatable {
   /// `containerd-shim-runc-v2 -namespace N -id ID …`, in the container's bundle.
   static func processes(of id: String, namespace: String) -> [Int32] {
     let wanted = [["-namespace", namespace], ["-id", id]]
-    return ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { Int32($0) }.filter { pid in
+    return fileNames(in: "/proc").compactMap { Int32($0) }.filter { pid in
       guard let command = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline") else { return false }
       let words = command.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
       return words.first?.contains("containerd-shim") == true && wanted.allSatisfy { words.contains($0) }
@@ -48,8 +48,9 @@ struct Shim: Sendable, Equatable {
     if let data = FileManager.default.contents(atPath: directory + "/bootstrap.json") {
       guard let bootstrap = try? JSONDecoder().decode(Bootstrap.self, from: data), bootstrap.protocol == "ttrpc" else { return nil }
       (version, address) = (bootstrap.version, bootstrap.address)
-    } else if let data = FileManager.default.contents(atPath: directory + "/address") {
-      (version, address) = (2, String(decoding: data, as: UTF8.self))
+    } else if let text = fileText(directory + "/address") {
+      version = 2
+      address = text
     } else {
       return nil
     }

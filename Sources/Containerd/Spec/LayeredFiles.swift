@@ -35,10 +35,9 @@ struct LayeredFiles {
       case .missing: return nil
       case .link(let next): components = next
       case .file(let path):
-        guard let size = (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? Int, size <= Self.mostBytes,
-          let data = FileManager.default.contents(atPath: path)
+        guard let size = (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? Int, size <= Self.mostBytes
         else { return nil }
-        return String(decoding: data, as: UTF8.self)
+        return fileText(path)
       }
     }
     return nil

@@ -9,7 +9,7 @@ extension NodeFacts {
   /// Looks at this node and at the containerd behind the socket.
   static func probe(socketPath: String) -> NodeFacts {
     let daemon = peerPID(socketPath).map { "/proc/\($0)" } ?? "/proc/self"
-    let status = text(daemon + "/status") ?? ""
+    let status = fileText(daemon + "/status") ?? ""
     let mask = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }?.split(whereSeparator: \.isWhitespace).last
     let capabilities = mask.flatMap { UInt64($0, radix: 16) }.map(CapabilitySet.names(inMask:)) ?? Set(CapabilitySet.all)
     let mayRaise = capabilities.contains("CAP_SYS_RESOURCE")
@@ -18,9 +18,9 @@ extension NodeFacts {
       architecture: Platform.current.architecture,
       cgroupV2: isV2,
       swapAccounting: swapAccounting(isV2: isV2),
-      hardLimits: hardLimits(text(daemon + "/limits") ?? "", mayRaise: mayRaise),
+      hardLimits: hardLimits(fileText(daemon + "/limits") ?? "", mayRaise: mayRaise),
       capabilities: capabilities,
-      minimumOOMScoreAdjust: mayRaise ? -1000 : (text(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
+      minimumOOMScoreAdjust: mayRaise ? -1000 : (fileText(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
       initProgram: initProgram(),
       hasRecursiveReadOnly: clinux_has_mount_setattr())
   }
@@ -34,7 +34,7 @@ extension NodeFacts {
     case S_IFCHR: type = "c"
     case S_IFBLK: type = "b"
     case S_IFDIR:
-      let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+      let names = fileNames(in: path)
       return names.sorted().flatMap { devices(at: path + "/" + $0) }
     default: return []
     }
@@ -47,7 +47,7 @@ extension NodeFacts {
 
   /// The node's, without links and without those that a container has its own of.
   static func allDevices(in folder: String = "/dev") -> [RuntimeSpec.Device] {
-    let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
+    let names = fileNames(in: folder).sorted()
     return names.filter { !["pts", "ptmx", "console", "shm", "mqueue"].contains($0) }.flatMap { name -> [RuntimeSpec.Device] in
       var file = clinux_file()
       guard clinux_lstat("\(folder)/\(name)", &file), file.mode & S_IFMT != S_IFLNK else { return [] }
@@ -77,7 +77,7 @@ extension NodeFacts {
       result[type] = mayRaise ? .max : hard.flatMap { UInt64($0) } ?? .max
     }
     // Nobody may go above this one.
-    let openable = text("/proc/sys/fs/nr_open").flatMap { UInt64($0.filter { !$0.isWhitespace }) } ?? 1_048_576
+    let openable = fileText("/proc/sys/fs/nr_open").flatMap { UInt64($0.filter { !$0.isWhitespace }) } ?? 1_048_576
     result["RLIMIT_NOFILE"] = min(result["RLIMIT_NOFILE"] ?? .max, openable)
     return result
   }
@@ -93,7 +93,7 @@ extension NodeFacts {
   private static func swapAccounting(isV2: Bool) -> Bool {
     guard isV2 else { return access("/sys/fs/cgroup/memory/memory.memsw.limit_in_bytes", F_OK) == 0 }
     // The root cgroup has no such file; its children do.
-    let children = (try? FileManager.default.contentsOfDirectory(atPath: "/sys/fs/cgroup")) ?? []
+    let children = fileNames(in: "/sys/fs/cgroup")
     return children.contains { access("/sys/fs/cgroup/\($0)/memory.swap.max", F_OK) == 0 }
   }
 
@@ -114,9 +114,5 @@ extension NodeFacts {
     }
     let (table, entrySize, entries) = (number(0x20, 8), number(0x36, 2), number(0x38, 2))
     return entries > 0 && !(0..<entries).contains { number(table + $0 * entrySize, 4) == 3 }
-  }
-
-  private static func text(_ path: String) -> String? {
-    FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
   }
 }
