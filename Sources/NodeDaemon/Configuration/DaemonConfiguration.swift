@@ -1,4 +1,5 @@
 import ClusterModel
+import ClusterSecurity
 import Consensus
 import Glibc
 import ProgramSupport
@@ -42,8 +43,14 @@ struct DaemonConfiguration: Sendable {
   /// Before the daemon ends, what the node runs is moved to others.
   let drainsOnStop: Bool
 
+  var directory: DataDirectory { DataDirectory(dataDirectory) }
+  var security: SecurityDirectory { directory.security }
+
   /// - Throws: `invalidArgument` naming the option that is wrong.
-  init(nodeID: NodeID, dataDirectory: String, settings: DaemonSettings, hostname: String, isManager: Bool = true) throws {
+  init(
+    nodeID: NodeID, dataDirectory: String, settings: DaemonSettings, hostname: String = Self.hostname(),
+    isManager: Bool = true
+  ) throws {
     self.nodeID = nodeID
     self.dataDirectory = dataDirectory
     self.isManager = isManager

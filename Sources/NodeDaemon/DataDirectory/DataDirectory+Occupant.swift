@@ -30,7 +30,7 @@ extension DataDirectory {
   /// - Throws: `dataLoss` and the like when what the node proves itself with is damaged.
   func occupant() throws -> Occupant {
     if LogDatabase.exists(dataDirectory: path) { return .manager(nil) }
-    guard let keys = try security.keptSealingKeys(), let kept = try security.credentials(sealedWith: keys) else { return .nobody }
+    guard let kept = try credentials() else { return .nobody }
     return kept.identity.role == .worker ? .worker(kept) : .manager(kept.identity.node)
   }
 
@@ -41,6 +41,14 @@ extension DataDirectory {
       .failedPrecondition,
       "\(path) belongs to a node of cluster \(kept.identity.cluster), and the token is of another cluster; leave the token out to resume, "
         + "or use another directory with --data-dir")
+  }
+
+  /// - Throws: `failedPrecondition` when `--node-id` names another node than the one that lives here.
+  func check(_ wanted: NodeID?, is node: NodeID) throws {
+    guard let wanted, wanted != node else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(path) belongs to node \(node), not \(wanted); leave --node-id out, or use another directory with --data-dir")
   }
 
   /// - Throws: `failedPrecondition` when a worker lives here.

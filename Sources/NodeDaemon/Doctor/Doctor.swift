@@ -14,7 +14,7 @@ package enum Doctor {
     let stored = try? DataDirectory(dataDir).settings()
     var settings = said.completed(by: stored ?? DaemonSettings())
     if stored == nil { settings.chooseSubnet() }
-    let daemon = try DaemonConfiguration(nodeID: "doctor", dataDirectory: dataDir, settings: settings, hostname: DaemonConfiguration.hostname())
+    let daemon = try DaemonConfiguration(nodeID: "doctor", dataDirectory: dataDir, settings: settings)
     let ports = daemon.metricsAddress.map { configured in
       let address = daemon.current(configured, of: .metrics)
       let host = IPAddressText.isValid(address.host) ? address.host : ""

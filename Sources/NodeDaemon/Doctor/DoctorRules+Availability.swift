@@ -22,7 +22,7 @@ extension DoctorRules {
     return .warning(name, "\(problem), so several nodes may hold \(vrrp.ip)", fix: opening(filter))
   }
 
-  private static func program(
+  static func program(
     _ program: String, for name: String, otherwise effect: String, _ facts: DoctorFacts
   ) -> DoctorCheck {
     if facts.tools.contains(program) { return .ok(name, program) }

@@ -31,7 +31,7 @@ extension DoctorRules {
 
   static func backups(_ facts: DoctorFacts) -> DoctorCheck {
     guard facts.tools.contains("restic") else {
-      return .warning("backups", "not installed: restic; this node cannot make backups", fix: "apt-get install restic")
+      return program("restic", for: "backups", otherwise: "this node cannot make backups", facts)
     }
     return .ok("backups", facts.tools.contains("ssh") ? "restic, ssh" : "restic; SFTP would also need openssh-client")
   }

@@ -67,7 +67,7 @@ struct StopOnSignal: Service {
       await withTaskGroup(of: Void.self) { group in
         group.addTask {
           if drains { await leave() }
-          if let agent, await MachineShutdown.isUnderWay() { await agent.stopContainersForShutdown() }
+          if let agent, await SystemdUnit.isMachineShuttingDown() { await agent.stopContainersForShutdown() }
         }
         // Whoever asks again does not want to wait.
         group.addTask { await request() }
@@ -83,7 +83,7 @@ struct StopOnSignal: Service {
         try await connect { client in
           let found = try await client.call { try await $0.getNode(.with { $0.id = node.rawValue }) }.node
           if found.availability == .drain, try deadline.isEmpty || deadline == found.drainDeadline.serializedBytes() {
-            try await set(.active, client)
+            try await client.setAvailability(.active, of: node.rawValue)
           }
         }
         // The mark may be that of the drain that has begun since.
@@ -108,7 +108,8 @@ struct StopOnSignal: Service {
         // Whoever drained it already will activate it.
         if try await client.call({ try await $0.getNode(.with { $0.id = node.rawValue }) }).node.availability == .active {
           try mark.write([])
-          try mark.write(try await set(.drain, client).drainDeadline.serializedBytes())
+          let drained = try await client.setAvailability(.drain, of: node.rawValue)
+          try mark.write(try drained.drainDeadline.serializedBytes())
         }
         logger.notice("node.draining", metadata: ["node": "\(node)", "for": "\(Self.patience)"])
         let logged = NIOLockedValueBox<Int?>(nil)
@@ -124,14 +125,16 @@ struct StopOnSignal: Service {
         "node.not-drained", metadata: ["node": "\(node)", "error": "\(reason)", "next": "the daemon stops; what is still here runs on"])
     }
   }
+}
 
+extension WarrenClient {
   @discardableResult
-  private func set(_ availability: Warren_V1_Availability, _ client: WarrenClient) async throws -> Warren_V1_Node {
+  func setAvailability(_ availability: Warren_V1_Availability, of node: String) async throws -> Warren_V1_Node {
     var request = Warren_V1_UpdateNodeRequest()
-    request.id = node.rawValue
+    request.id = node
     request.availability = availability
     // Nothing is stopped that does not run elsewhere.
     if availability == .drain { request.drainGrace = Duration.seconds(7 * 86_400).wire }
-    return try await client.call { [request] in try await $0.updateNode(request) }.node
+    return try await call { [request] in try await $0.updateNode(request) }.node
   }
 }

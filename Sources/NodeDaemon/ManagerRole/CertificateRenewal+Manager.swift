@@ -16,11 +16,11 @@ extension CertificateRenewal {
   ) {
     let trust = StoredTrust(store)
     let own = membership.configuration.nodeID
-    let directory = SecurityDirectory(dataDirectory: membership.configuration.dataDirectory)
+    let directory = membership.configuration.security
     let admission = NodeAdmission(store: store, now: { .now }, sealingKeys: membership.sealingKeys)
     let askOthers: Ask = { request, key in
       let renewed = try await others.renew(request, key)
-      try DataDirectory(membership.configuration.dataDirectory).prepareForSuccessor(of: membership.storage.identity, as: renewed)
+      try membership.configuration.directory.prepareForSuccessor(of: membership.storage.identity, as: renewed)
       return renewed.credentials
     }
     self.init(

@@ -16,17 +16,16 @@ struct ClusterFounding {
 
   private var configuration: DaemonConfiguration { membership.configuration }
   private var cluster: ClusterID { membership.storage.identity.clusterID }
-  private var directory: SecurityDirectory { SecurityDirectory(dataDirectory: configuration.dataDirectory) }
+  private var directory: SecurityDirectory { configuration.security }
 
   /// - Returns: nil when the node's keys cannot be used. It runs without them then: containers do not wait for what can be repaired later.
   func run() async throws -> NodeCredentials? {
     let hadAuthority = store.view.cluster?.authority != nil
     try await storeCluster(authority: hadAuthority ? nil : newAuthority())
-    var own: NodeCredentials?
-    do { own = try ownCredentials() } catch  where hadAuthority {
+    do { return try ownCredentials() } catch  where hadAuthority {
       logger.error("security.unusable", metadata: ["error": "\(error)"])
+      return nil
     }
-    return own
   }
 
   private func newAuthority() throws -> AuthorityRecord {

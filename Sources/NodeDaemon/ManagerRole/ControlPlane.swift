@@ -35,9 +35,9 @@ struct ControlPlane: Sendable {
     let book = try PeerBook(dataDirectory: configuration.dataDirectory, logger: logger)
     var credentials: NodeCredentials?
     do {
-      credentials = try kept(configuration)
+      credentials = try configuration.directory.credentials()
       if let own = credentials, let signed = try membership.resigned(own, in: StoredState.view(committedIn: storage), logger: logger) {
-        try SecurityDirectory(dataDirectory: configuration.dataDirectory).keep(signed, sealedWith: try membership.sealingKeys())
+        try configuration.security.keep(signed, sealedWith: try membership.sealingKeys())
         credentials = signed
       }
     } catch {
@@ -86,12 +86,6 @@ struct ControlPlane: Sendable {
     return (transport.map { [$0] } ?? []) + base
   }
 
-  private static func kept(_ configuration: DaemonConfiguration) throws -> NodeCredentials? {
-    let directory = SecurityDirectory(dataDirectory: configuration.dataDirectory)
-    guard let keys = try directory.keptSealingKeys() else { return nil }
-    return try directory.credentials(sealedWith: keys)
-  }
-
   private static func makeTransport(
     _ membership: NodeMembership, _ credentials: NodeCredentials, _ ports: YieldingListener?, book: PeerBook,
     store: ClusterStore, _ supersession: Supersession, logger: Logger
@@ -101,8 +95,8 @@ struct ControlPlane: Sendable {
     let certificates = try TransportCertificates(credentials, book: book, store: store)
     var options = TransportConfiguration(
       cluster: identity.clusterID, member: MemberID(rawValue: identity.memberID),
-      listen: HostPort(host: configuration.raftListener.host, port: configuration.raftListener.port), security: .mutualTLS(certificates))
-    options.advertised = HostPort(host: configuration.raftAddress.host, port: configuration.raftAddress.port)
+      listen: configuration.raftListener, security: .mutualTLS(certificates))
+    options.advertised = configuration.raftAddress
     options.ports = ports
     options.now = { .now }
     // Time for two retransmissions of a lost first packet.

@@ -18,7 +18,7 @@ struct ManagerJoining {
   let console: Console
   let logger: Logger
 
-  private var directory: SecurityDirectory { SecurityDirectory(dataDirectory: configuration.dataDirectory) }
+  private var directory: SecurityDirectory { configuration.security }
 
   /// - Throws: why no manager takes it in.
   func run() async throws -> LogDatabase {
@@ -39,7 +39,7 @@ struct ManagerJoining {
 
   /// What an earlier run got as far as.
   private func keptCredentials() throws -> NodeCredentials? {
-    guard let keys = try directory.keptSealingKeys(), let kept = try directory.credentials(sealedWith: keys) else { return nil }
+    guard let kept = try configuration.directory.credentials() else { return nil }
     guard kept.identity.node == configuration.nodeID, kept.identity.role == .manager else {
       throw WarrenError(
         .failedPrecondition,

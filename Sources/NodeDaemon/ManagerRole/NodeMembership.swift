@@ -57,11 +57,7 @@ struct NodeMembership: Sendable {
     let storage = try LogDatabase.open(dataDirectory: directory.path, logger: logger)
     directory.security.hasJoined()
     let nodeID = storage.identity.nodeID
-    if let wanted, wanted != nodeID {
-      throw WarrenError(
-        .failedPrecondition,
-        "\(directory.path) belongs to node \(nodeID), not \(wanted); leave --node-id out, or use another directory with --data-dir")
-    }
+    try directory.check(wanted, is: nodeID)
     if options.managerSettings.managerOnly == true, let earlier, earlier.managerOnly != true {
       throw WarrenError(
         .failedPrecondition,
@@ -106,7 +102,7 @@ struct NodeMembership: Sendable {
     case .initialise:
       let identity = LogIdentity(clusterID: .random(), nodeID: configuration.nodeID)
       // An attempt to join that failed would have the next start take the log for one that was given up.
-      SecurityDirectory(dataDirectory: configuration.dataDirectory).hasJoined()
+      configuration.security.hasJoined()
       return try LogDatabase.create(dataDirectory: configuration.dataDirectory, identity: identity, logger: logger)
     }
   }
@@ -114,7 +110,7 @@ struct NodeMembership: Sendable {
   /// What opens the keys in the store.
   /// - Throws: `failedPrecondition` when the file is gone.
   @Sendable func sealingKeys() throws -> SealingKeyring {
-    let directory = SecurityDirectory(dataDirectory: configuration.dataDirectory)
+    let directory = configuration.security
     if let keys = try directory.keptSealingKeys() { return keys }
     throw WarrenError(.failedPrecondition, "\(directory.sealingKeysFile) is missing on node \(configuration.nodeID); put back a copy of it")
   }

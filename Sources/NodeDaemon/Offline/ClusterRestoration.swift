@@ -70,11 +70,12 @@ package struct ClusterRestoration: Sendable {
   }
 
   private func read(_ file: String) throws -> Backup {
-    let descriptor = file == "-" ? 0 : open(file, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      let code: WarrenError.Code = errno == ENOENT ? .notFound : .failedPrecondition
-      throw WarrenError(code, "\(file) cannot be read; \(String(cString: strerror(errno))); name a backup, or - for standard input")
+    func failure(_ code: WarrenError.Code) -> WarrenError {
+      let reason = String(cString: strerror(errno))
+      return WarrenError(code, "\(file) cannot be read; \(reason); name a backup, or - for standard input")
     }
+    let descriptor = file == "-" ? 0 : open(file, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw failure(errno == ENOENT ? .notFound : .failedPrecondition) }
     defer { if descriptor != 0 { close(descriptor) } }
     var reader = BackupReader(file == "-" ? "what comes from standard input" : file, keepsState: true)
     var buffer = [UInt8](repeating: 0, count: 1 << 20)
@@ -82,9 +83,7 @@ package struct ClusterRestoration: Sendable {
       let count = Glibc.read(descriptor, &buffer, buffer.count)
       if count == 0 { return try reader.finish() }
       if count < 0, errno == EINTR { continue }
-      guard count > 0 else {
-        throw WarrenError(.failedPrecondition, "\(file) cannot be read; \(String(cString: strerror(errno))); name a backup, or - for standard input")
-      }
+      guard count > 0 else { throw failure(.failedPrecondition) }
       try reader.add(Array(buffer[..<count]))
     }
   }

@@ -16,7 +16,7 @@ struct LastManager {
     let identity = content.report.identity
     let settings = addresses.completed(by: try directory.settings() ?? DaemonSettings())
     let configuration = try DaemonConfiguration(
-      nodeID: identity.nodeID, dataDirectory: directory.path, settings: settings, hostname: DaemonConfiguration.hostname())
+      nodeID: identity.nodeID, dataDirectory: directory.path, settings: settings)
     let refounding = Refounding(manager: identity.nodeID, runsContainers: configuration.runsContainers, now: .now)
     let before = try StoredState.view(snapshot: content.snapshot, entries: content.entries)
     guard before.cluster?.id == identity.clusterID else {

@@ -104,13 +104,7 @@ package struct NodeDeparture: Sendable {
         // Nothing is to be changed by what was refused. With a certificate of now: the daemon may have renewed it meanwhile.
         if before == .active {
           try? await WarrenClient.connected(to: ManagerReach(managers), tls: tls(credentials(directory))) { client in
-            _ = try await client.call {
-              try await $0.updateNode(
-                .with {
-                  $0.id = node
-                  $0.availability = .active
-                })
-            }
+            _ = try await client.setAvailability(.active, of: node)
           }
         }
         throw error
@@ -122,15 +116,7 @@ package struct NodeDeparture: Sendable {
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm, .sighup)
     // Nothing waits for them afterwards.
     defer { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
-    _ = try await client.call {
-      try await $0.updateNode(
-        .with {
-          $0.id = node
-          $0.availability = .drain
-          // Nothing is stopped that does not run elsewhere.
-          $0.drainGrace = Duration.seconds(7 * 86_400).wire
-        })
-    }
+    try await client.setAvailability(.drain, of: node)
     do {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await waitForDrain(client, node) }

@@ -49,7 +49,7 @@ package struct NodeReset {
   ) async throws {
     let identity = credentials.identity
     let configuration = try DaemonConfiguration(
-      nodeID: identity.node, dataDirectory: directory.path, settings: try directory.settings() ?? .empty, hostname: DaemonConfiguration.hostname(),
+      nodeID: identity.node, dataDirectory: directory.path, settings: try directory.settings() ?? .empty,
       isManager: identity.role != .worker)
     guard configuration.runsContainers else {
       let settings = configuration.meshSettings(try MeshKey(dataDirectory: directory.path))

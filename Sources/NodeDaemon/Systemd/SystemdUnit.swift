@@ -13,6 +13,13 @@ enum SystemdUnit {
 
   static var isAvailable: Bool { access("/run/systemd/system", F_OK) == 0 }
 
+  /// Tells a shutdown of the machine from a restart of the daemon. Both arrive as SIGTERM.
+  /// False without systemd; see sd_booted(3) and systemctl(1).
+  static func isMachineShuttingDown() async -> Bool {
+    guard isAvailable else { return false }
+    return (try? await Tool.run("systemctl", ["is-system-running"]))?.output.hasPrefix("stopping") ?? false
+  }
+
   static func property(_ key: String) async throws -> String {
     String(try await Tool.check("systemctl", ["show", "--value", "--property", key, name]).prefix { $0 != "\n" })
   }

@@ -9,7 +9,7 @@ import Worker
 extension CertificateRenewal {
   /// Of a node that is only a worker: it asks any manager that it knows of.
   init(_ membership: WorkerMembership, _ credentials: CurrentCredentials, calls: CertificateCalls, logger: Logger) {
-    let directory = SecurityDirectory(dataDirectory: membership.configuration.dataDirectory)
+    let directory = membership.configuration.security
     // Not by the certificate's own time: this machine's clock may be far off.
     let renewedAt = NIOLockedValueBox(ContinuousClock.now)
     self.init(
@@ -32,17 +32,10 @@ extension CertificateRenewal {
             logger.error("node.not-promoted", metadata: ["node": "\(membership.configuration.nodeID)", "error": "\(error)"])
             throw error
           }
-          try DataDirectory(membership.configuration.dataDirectory).prepareForManager(membership.configuration.nodeID, as: renewed, keys: keys)
+          try membership.configuration.directory.prepareForManager(membership.configuration.nodeID, as: renewed, keys: keys)
         }
         return renewed.credentials
       })
-  }
-}
-
-extension CertificateCalls {
-  /// Of a worker, to all managers that it knows of.
-  init(_ credentials: CurrentCredentials, of membership: WorkerMembership, journal: Worker.Journal) {
-    self.init(credentials, now: { .now }) { await membership.knownManagers(journal) }
   }
 }
 

@@ -28,7 +28,10 @@ struct WorkerMembership: Sendable {
     try directory.finishTransition()
     let kept = try kept(in: directory)
     let wanted = try options.nodeID.map { try DaemonConfiguration.nodeID($0) }
-    if let kept { try check(kept, in: directory, wanted: wanted, token: token) }
+    if let kept {
+      try directory.check(wanted, is: kept.identity.node)
+      if let token { try directory.check(token, isOfClusterOf: kept) }
+    }
     let hostname = DaemonConfiguration.hostname()
     let nodeID = try kept?.identity.node ?? wanted ?? DaemonConfiguration.nodeID(hostname)
     // What an attempt to join was told that failed does not count for the next.
@@ -70,16 +73,6 @@ struct WorkerMembership: Sendable {
         "\(directory.path) belongs to a manager, which cannot be made a worker; resume it with 'warren start', or name another directory with --data-dir"
       )
     }
-  }
-
-  private static func check(_ kept: NodeCredentials, in directory: DataDirectory, wanted: NodeID?, token: JoinSecret?) throws {
-    let identity = kept.identity
-    if let wanted, wanted != identity.node {
-      throw WarrenError(
-        .failedPrecondition,
-        "\(directory.path) belongs to node \(identity.node), not \(wanted); leave --node-id out, or use another directory with --data-dir")
-    }
-    if let token { try directory.check(token, isOfClusterOf: kept) }
   }
 
   private static func nothingToResume(_ directory: DataDirectory, managers: [String]) -> WarrenError {

@@ -46,7 +46,7 @@ struct WorkerRole: NodeRole {
       let managers = try ManagerReach(await membership.knownManagers(worker.journal))
       try await WarrenClient.connected(to: managers, tls: ManagerTLS(credentials, now: { .now }), body)
     })
-    let calls = CertificateCalls(credentials, of: membership, journal: worker.journal)
+    let calls = CertificateCalls(credentials, now: { .now }) { await membership.knownManagers(worker.journal) }
     parts.renewal = CertificateRenewal(membership, credentials, calls: calls, logger: logger)
     parts.serving = [
       WorkerReadiness(
