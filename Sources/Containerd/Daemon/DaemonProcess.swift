@@ -1,5 +1,4 @@
 import ClusterModel
-import FoundationEssentials
 import Glibc
 
 /// A process that does not end with this one: started in a session of its own, or found running.

@@ -91,7 +91,8 @@ package struct RegistryClient: Sendable {
     guard var failure = failures.last(where: { !$0.isUnanswered }) ?? failures.last else {
       throw RegistryFailure(
         .failedPrecondition,
-        "no server is configured to \(capability.rawValue) images of \(registry): correct certs.d/\(registry)/hosts.toml.")
+        "no server is configured to \(capability.rawValue) images of \(registry): "
+          + "correct certs.d/\(registry)/hosts.toml.")
     }
     // The registry itself comes last: when it has answered, no mirror is worth waiting for.
     if failures.last?.isUnanswered == true { failure.isTransient = failures.contains { $0.isTransient } }

@@ -1,5 +1,4 @@
 import ClusterModel
-import FoundationEssentials
 
 /// Where the machine keeps what it knows about registries. Read anew for each pull, so that a change needs no restart.
 package struct RegistryConfiguration: Sendable {

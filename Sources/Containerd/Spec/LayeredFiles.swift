@@ -35,7 +35,8 @@ struct LayeredFiles {
       case .missing: return nil
       case .link(let next): components = next
       case .file(let path):
-        guard let size = (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? Int, size <= Self.mostBytes
+        guard let size = (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? Int,
+          size <= Self.mostBytes
         else { return nil }
         return fileText(path)
       }

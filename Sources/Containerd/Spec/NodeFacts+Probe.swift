@@ -20,7 +20,8 @@ extension NodeFacts {
       swapAccounting: swapAccounting(isV2: isV2),
       hardLimits: hardLimits(fileText(daemon + "/limits") ?? "", mayRaise: mayRaise),
       capabilities: capabilities,
-      minimumOOMScoreAdjust: mayRaise ? -1000 : (fileText(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
+      minimumOOMScoreAdjust: mayRaise
+        ? -1000 : (fileText(daemon + "/oom_score_adj").flatMap { Int($0.filter { !$0.isWhitespace }) } ?? 0),
       initProgram: initProgram(),
       hasRecursiveReadOnly: clinux_has_mount_setattr())
   }

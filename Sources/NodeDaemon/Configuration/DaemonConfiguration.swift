@@ -48,8 +48,8 @@ struct DaemonConfiguration: Sendable {
 
   /// - Throws: `invalidArgument` naming the option that is wrong.
   init(
-    nodeID: NodeID, dataDirectory: String, settings: DaemonSettings, hostname: String = Self.hostname(),
-    isManager: Bool = true
+    nodeID: NodeID, dataDirectory: String, settings: DaemonSettings,
+    hostname: String = DaemonConfiguration.hostname(), isManager: Bool = true
   ) throws {
     self.nodeID = nodeID
     self.dataDirectory = dataDirectory

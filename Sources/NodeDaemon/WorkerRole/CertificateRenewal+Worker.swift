@@ -32,7 +32,8 @@ extension CertificateRenewal {
             logger.error("node.not-promoted", metadata: ["node": "\(membership.configuration.nodeID)", "error": "\(error)"])
             throw error
           }
-          try membership.configuration.directory.prepareForManager(membership.configuration.nodeID, as: renewed, keys: keys)
+          try membership.configuration.directory.prepareForManager(
+            membership.configuration.nodeID, as: renewed, keys: keys)
         }
         return renewed.credentials
       })
