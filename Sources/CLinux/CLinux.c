@@ -262,10 +262,6 @@ bool clinux_is_direct_writer(const char *pid, const char *descriptor, uint64_t *
   return true;
 }
 
-int clinux_open_entry(int directory, const char *name) {
-  return openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-}
-
 bool clinux_has_mount_setattr(void) {
   // A kernel that has the call rejects the size of 0.
   return syscall(SYS_mount_setattr, -1, "", 0, NULL, (size_t)0) < 0 && errno == EINVAL;

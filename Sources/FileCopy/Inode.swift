@@ -75,7 +75,9 @@ package final class Inode: Sendable {
     }
   }
 
-  package func names() throws -> [RawPath] {
+  package func names() throws -> [RawPath] { try withExtendedLifetime(self) { try Self.names(in: path) } }
+
+  package static func names(in path: String) throws -> [RawPath] {
     guard let directory = opendir(path) else { throw Errno(rawValue: errno) }
     defer { closedir(directory) }
     var names: [RawPath] = []

@@ -23,8 +23,7 @@ struct MountTable {
 
   /// Of the file system that holds the path; nil when the path does not exist. Blocks.
   func mountPoint(holding path: String) -> String? {
-    guard let real = realpath(path, nil) else { return nil }
-    defer { free(real) }
-    return mountPoints.filter(String(cString: real).isWithin).max { $0.count < $1.count }
+    guard let real = OriginalData.realPath(path) else { return nil }
+    return mountPoints.filter(real.isWithin).max { $0.count < $1.count }
   }
 }

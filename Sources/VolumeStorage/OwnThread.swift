@@ -3,7 +3,7 @@ import Foundation
 /// Runs a system call that may block for ever, as on a file system whose server is gone, without holding up a thread of
 /// Swift's pool. On cancellation the caller stops waiting.
 /// - Parameter abandoned: called on that thread when the work ends after nobody waits for it any more.
-func onOwnThread<Value: Sendable>(
+package func onOwnThread<Value: Sendable>(
   abandoned: @escaping @Sendable () -> Void = {}, _ work: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
   let (results, sink) = AsyncStream.makeStream(of: Result<Value, any Error>.self)

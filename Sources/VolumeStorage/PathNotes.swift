@@ -20,8 +20,7 @@ struct PathNotes: Sendable {
 
   /// By the id of their data.
   func all() -> [String: StoredRecord] {
-    let names = VolumeDirectories.names(in: directories.notesRoot).filter { $0.hasSuffix(Self.suffix) }
-    return names.map { String($0.dropLast(Self.suffix.count)) }.reduce(into: [:]) { $0[$1] = read($1) }
+    VolumeDirectories.ids(in: directories.notesRoot, suffix: Self.suffix).reduce(into: [:]) { $0[$1] = read($1) }
   }
 
   func update(_ id: String, _ change: (StoredRecord?) -> StoredRecord) throws {
@@ -29,8 +28,7 @@ struct PathNotes: Sendable {
       let old = read(id)
       let new = change(old)
       guard new != old else { return }
-      try FileManager.default.createDirectory(
-        atPath: directories.notesRoot, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try createDirectories(directories.notesRoot, mode: 0o700)
       try new.write(to: file(id))
     }
   }

@@ -6,6 +6,6 @@ func replaceFile(_ path: String, with contents: Data) throws {
   defer { unlink(temporary) }
   try contents.write(to: URL(filePath: temporary))
   try VolumeDirectories.syncBlocking([temporary])
-  guard rename(temporary, path) == 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+  guard rename(temporary, path) == 0 else { throw POSIXError.last }
   try VolumeDirectories.syncBlocking([URL(filePath: path).deletingLastPathComponent().path])
 }

@@ -41,8 +41,7 @@ struct StoredRecord: Codable, Equatable, Sendable {
   }
 
   static func read(_ file: String) -> StoredRecord? {
-    guard let bytes = try? Data(contentsOf: URL(filePath: file)) else { return nil }
-    let record = try? JSONDecoder().decode(Self.self, from: bytes)
+    let record = decoded(fromFile: file)
     return record?.version == currentVersion ? record : nil
   }
 

@@ -1,5 +1,6 @@
 import CLinux
 import ClusterModel
+import FileCopy
 import Foundation
 
 /// A file or directory in a volume, whose other users may replace any part of its path with a symbolic link at any time
@@ -31,10 +32,11 @@ struct Subpath: Sendable {
   /// - Returns: an O_PATH descriptor.
   /// - Throws: if one of the names has become a link.
   func open(_ names: [[UInt8]]) throws -> Int32 {
-    var descriptor = clinux_open_entry(AT_FDCWD, "\(root)/.")
+    let flags = Inode.pathOnly | O_NOFOLLOW | O_CLOEXEC
+    var descriptor = openat(AT_FDCWD, "\(root)/.", flags)
     for name in names where descriptor >= 0 {
       let parent = descriptor
-      descriptor = clinux_open_entry(parent, Self.cString(name))
+      descriptor = openat(parent, name.cString, flags)
       close(parent)
     }
     guard descriptor >= 0 else { throw refusal }
@@ -59,13 +61,13 @@ struct Subpath: Sendable {
     for (index, name) in names.enumerated() where (try? resolve(Array(names[...index]))) == nil {
       let parent = try open(try resolve(Array(names[..<index])))
       defer { close(parent) }
-      guard mkdirat(parent, Self.cString(name), 0o755) == 0 else {
+      guard mkdirat(parent, name.cString, 0o755) == 0 else {
         // A link that leads out of the volume is refused by the next step.
         if errno == EEXIST { continue }
         throw failure("make", advice: "create it there first")
       }
       // The daemon's umask must not lock the container's user out.
-      let made = openat(parent, Self.cString(name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+      let made = openat(parent, name.cString, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
       guard made >= 0 else { throw refusal }
       fchmod(made, 0o755)
       close(made)
@@ -88,12 +90,10 @@ struct Subpath: Sendable {
 
   private func realNames(_ names: [[UInt8]]) -> [[UInt8]]? {
     let path = Array(root.utf8) + names.flatMap { [UInt8(ascii: "/")] + $0 }
-    guard let real = realpath(Self.cString(path), nil) else { return nil }
+    guard let real = realpath(path.cString, nil) else { return nil }
     defer { free(real) }
     return Self.names(in: UnsafeRawBufferPointer(start: real, count: strlen(real)))
   }
-
-  private static func cString(_ bytes: [UInt8]) -> [CChar] { bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
 
   private static func type(of descriptor: Int32) -> mode_t {
     var file = clinux_file()

@@ -1,7 +1,5 @@
-import CLinux
 package import ClusterModel
 package import FileCopy
-import SystemPackage
 
 extension TreeExtractor {
   /// Takes the formats that a volume's import takes, and returns when the files are on disk.
@@ -9,10 +7,7 @@ extension TreeExtractor {
     _ archive: @escaping ArchiveSource, to destination: CopyDestination, in root: FileRoot, ownership: Ownership
   ) async throws {
     try await Tar.decompressing(archive, for: .copy) { plain in
-      try await extract(plain, to: destination, in: root, ownership: ownership) { directory in
-        let failure = clinux_sync_file_system(directory)
-        if failure != 0 { throw Errno(rawValue: failure) }
-      }
+      try await extract(plain, to: destination, in: root, ownership: ownership, flush: flushFileSystem)
     }
   }
 }

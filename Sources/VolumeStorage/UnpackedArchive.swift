@@ -59,24 +59,19 @@ struct UnpackedArchive {
       throw WarrenError.badArchive("has \(both), which --strip-components \(count) would merge", advice)
     }
     let aside = "\(directory).stripped"
-    guard rename("\(directory)/\(name)", aside) == 0, rename(aside, directory) == 0 else { throw Self.lastError }
+    guard rename("\(directory)/\(name)", aside) == 0, rename(aside, directory) == 0 else { throw POSIXError.last }
   }
 
   private func copyOwnerAndMode(from replaced: String?) throws {
     var old = clinux_file()
     guard let replaced, clinux_stat(replaced, &old) else { return }
     guard chown(directory, old.uid, old.gid) == 0, chmod(directory, old.mode & 0o7777) == 0 else {
-      throw Self.lastError
+      throw POSIXError.last
     }
   }
 
   /// False for a link, which could lead out of the volume.
-  private static func isDirectory(_ path: String) -> Bool {
-    var file = clinux_file()
-    return clinux_lstat(path, &file) && file.mode & S_IFMT == S_IFDIR
-  }
-
-  private static var lastError: POSIXError { POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+  private static func isDirectory(_ path: String) -> Bool { fileType(of: path) == S_IFDIR }
 
   private static func nothingLeft(_ count: Int) -> WarrenError {
     .badArchive("has nothing left after --strip-components \(count)", "use a smaller number, or leave the option out")

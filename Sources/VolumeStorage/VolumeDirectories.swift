@@ -108,13 +108,13 @@ package struct VolumeDirectories: Sendable {
     let partial = "\(root)/\(VolumeID.random()).partial"
     let final = try path(id)
     do {
-      try FileManager.default.createDirectory(atPath: partial, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try createDirectories(partial, mode: 0o700)
       try FileManager.default.createDirectory(atPath: "\(partial)/data", withIntermediateDirectories: false, attributes: [.posixPermissions: 0o755])
       try Data(name.utf8).write(to: URL(filePath: "\(partial)/name"))
       try await fill("\(partial)/data")
       try await Self.sync(["\(partial)/name", "\(partial)/data", partial])
       try Task.checkCancellation()
-      guard rename(partial, final) == 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+      guard rename(partial, final) == 0 else { throw POSIXError.last }
       try await Self.sync([root, "\(root)/.."])
     } catch {
       // Also when it was cancelled.
@@ -182,6 +182,10 @@ package struct VolumeDirectories: Sendable {
   }
 
   static func names(in directory: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? [] }
+
+  static func ids(in directory: String, suffix: String) -> [String] {
+    names(in: directory).filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }
+  }
 
   static func sync(_ paths: [String]) async throws { try await onOwnThread { try syncBlocking(paths) } }
 

@@ -65,12 +65,12 @@ package actor VolumeMounter {
 
   /// For `type=bind,create`.
   package func makeDirectory(_ path: String) async throws {
-    try await limited(path, "the file system of \(path)") {
+    try await calls.run(path, "the file system of \(path)") {
       guard access(path, F_OK) != 0 else { return }
       if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) {
         throw WarrenError(.failedPrecondition, "\(path) is a link to \(target), which is missing; mount or create that")
       }
-      do { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755]) } catch {
+      do { try createDirectories(path, mode: 0o755) } catch {
         throw WarrenError(.failedPrecondition, "cannot make \(path) on this node; \(error.localizedDescription); create it by hand")
       }
       // Else a power cut could undo it but keep its note, and the path would count as lost.
@@ -118,14 +118,14 @@ package actor VolumeMounter {
         $0.kind == .volume && $0.subpath.isEmpty && $0.target.hasPrefix("\(asked.target)/")
       }
       for below in inner.map({ asked.subpath + $0.target.dropFirst(asked.target.count) }) {
-        try await limited(binding.dataID, "the disk of volume \(binding.name)") {
+        try await calls.run(binding.dataID, "the disk of volume \(binding.name)") {
           try Subpath(path: below, root: path, volume: binding.name).makeDirectories()
         }
       }
     }
     if let subpath = asked?.subpath, !subpath.isEmpty {
       let server = "the server of volume \(binding.name)"
-      try await limited(binding.dataID, server, abandoned: { Self.detach(subpathPoint) }) {
+      try await calls.run(binding.dataID, server, abandoned: { Self.detach(subpathPoint) }) {
         try Subpath(path: subpath, root: path, volume: binding.name)
           .mount(on: subpathPoint, creates: binding.createsSubpath)
       }
@@ -137,8 +137,8 @@ package actor VolumeMounter {
 
   private func mount(_ binding: VolumeBinding, on path: String) async throws {
     if binding.options.type == "tmpfs", Self.isMountPoint(path) { return }
-    try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    try await limited(binding.dataID, "the server of volume \(binding.name)", abandoned: { Self.detach(path) }) {
+    try createDirectories(path, mode: 0o700)
+    try await calls.run(binding.dataID, "the server of volume \(binding.name)", abandoned: { Self.detach(path) }) {
       try MountCall(binding.options, resolve: MountCall.address).mount(on: path, volume: binding.name)
     }
   }
@@ -146,7 +146,7 @@ package actor VolumeMounter {
   /// As Docker does, an empty volume gets the image's files, owner and mode.
   private func fill(_ binding: VolumeBinding, at path: String, from image: ImageDirectory, copies: Bool) async throws {
     let marker = "\(try directories.path(binding.dataID)).filling"
-    let isEmpty = try await limited(binding.dataID, "the server of volume \(binding.name)") { Self.isEmpty(path) }
+    let isEmpty = try await calls.run(binding.dataID, "the server of volume \(binding.name)") { Self.isEmpty(path) }
     let wasInterrupted = access(marker, F_OK) == 0
     if copies, isEmpty || wasInterrupted {
       try await image(binding.target) { [directories] source in
@@ -166,12 +166,6 @@ package actor VolumeMounter {
     }
     // Before any container writes, or a later start would copy over what it wrote.
     if unlink(marker) == 0 { try await VolumeDirectories.sync([directories.root]) }
-  }
-
-  private func limited<Value: Sendable>(
-    _ key: String, _ what: String, abandoned: @escaping @Sendable () -> Void = {}, _ work: @escaping @Sendable () throws -> Value
-  ) async throws -> Value {
-    try await calls.run(key, what, abandoned: abandoned, work)
   }
 
   /// Reads only the first entries.

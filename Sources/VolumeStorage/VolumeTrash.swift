@@ -23,10 +23,7 @@ package struct VolumeTrash: Sendable {
   func path(_ id: String) throws(WarrenError) -> String { try directories.path(id) + Self.suffix }
   func contains(_ id: String) -> Bool { (try? path(id)).map { access("\($0)/data", F_OK) == 0 } ?? false }
 
-  package var ids: [String] {
-    let names = VolumeDirectories.names(in: root).filter { $0.hasSuffix(Self.suffix) }
-    return names.map { String($0.dropLast(Self.suffix.count)) }.filter(contains).sorted()
-  }
+  package var ids: [String] { VolumeDirectories.ids(in: root, suffix: Self.suffix).filter(contains).sorted() }
 
   package func entry(_ id: String) -> Entry? {
     guard contains(id), let path = try? path(id) else { return nil }

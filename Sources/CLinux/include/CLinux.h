@@ -41,9 +41,6 @@ bool clinux_has_exact_ctime(int descriptor);
 /// If so, it sets `inode`.
 bool clinux_is_direct_writer(const char *pid, const char *descriptor, uint64_t *inode);
 
-/// An O_PATH descriptor for an entry of a directory. For a symbolic link it refers to the link. -1 sets errno.
-int clinux_open_entry(int directory, const char *name);
-
 /// Whether the kernel has mount_setattr(2), which came with Linux 5.12.
 bool clinux_has_mount_setattr(void);
 

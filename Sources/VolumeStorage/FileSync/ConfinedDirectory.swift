@@ -1,12 +1,10 @@
 import ClusterModel
+import FileCopy
 import Foundation
 import SystemPackage
 
 /// A directory that containers write to while it is used here. No link below it is ever followed. Every call blocks.
 struct ConfinedDirectory {
-  /// Glibc's module lacks `O_PATH`.
-  private static let pathOnly: Int32 = 0o10_000_000
-
   let root: String
 
   /// Runs `body` with the directory that holds the path, and the path's last name.
@@ -53,7 +51,7 @@ struct ConfinedDirectory {
   /// Nil when it is no longer a file. Opening a device or a pipe that has taken its place could block, or act.
   func contents(of path: String, atMost count: Int) throws -> Data? {
     try inParent(of: path) { parent, name in
-      let handle = try checked(openat(parent, name, Self.pathOnly | O_NOFOLLOW | O_CLOEXEC))
+      let handle = try checked(openat(parent, name, Inode.pathOnly | O_NOFOLLOW | O_CLOEXEC))
       defer { close(handle) }
       var status = stat()
       guard fstat(handle, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
@@ -82,11 +80,4 @@ struct ConfinedDirectory {
   private static func openDirectory(_ name: String, in parent: Int32) throws -> Int32 {
     try checked(openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
   }
-}
-
-/// - Throws: `Errno` for the result of a system call that failed.
-@discardableResult
-func checked(_ result: Int32) throws -> Int32 {
-  if result < 0 { throw Errno(rawValue: errno) }
-  return result
 }

@@ -1,4 +1,3 @@
-import CLinux
 import ClusterModel
 import Crypto
 import Foundation
@@ -19,13 +18,11 @@ struct SyncedVolume {
   private var incoming: String { "\(path)/incoming" }
 
   /// Nil when there is none, or it is damaged. Every difference is then a conflict, which loses nothing.
-  var base: FileTree? {
-    try? JSONDecoder().decode(FileTree.self, from: Data(contentsOf: URL(filePath: "\(path)/sent.json")))
-  }
+  var base: FileTree? { FileTree.decoded(fromFile: "\(path)/sent.json") }
 
   func setBase(_ base: FileTree) throws {
     try JSONEncoder().encode(base).write(to: URL(filePath: "\(path)/sent.json"), options: .atomic)
-    try flush()
+    try flushFileSystem(of: path)
   }
 
   func plan(_ sync: FileSync) throws -> SyncPlan {
@@ -90,7 +87,7 @@ struct SyncedVolume {
       try bytes.write(to: URL(filePath: "\(incoming)/\(index)"))
       staged[path] = "\(incoming)/\(index)"
     }
-    if !staged.isEmpty { try flush() }
+    if !staged.isEmpty { try flushFileSystem(of: path) }
     return staged
   }
 
@@ -111,7 +108,7 @@ struct SyncedVolume {
         }
       }
     }
-    try flush()
+    try flushFileSystem(of: path)
   }
 
   func apply(_ plan: SyncPlan, of sync: FileSync, staged: [String: String]) throws {
@@ -131,7 +128,7 @@ struct SyncedVolume {
       }
     }
     // The base must not reach the disk before the files that it describes.
-    if !plan.report.written.isEmpty || !plan.removals.isEmpty { try flush() }
+    if !plan.report.written.isEmpty || !plan.removals.isEmpty { try flushFileSystem(of: path) }
     try setBase(plan.base)
   }
 
@@ -148,10 +145,5 @@ struct SyncedVolume {
     do { try data.inParent(of: path) { _ = try checked(unlinkat($0, $1, flags)) } } catch Errno.directoryNotEmpty {
       // It stays, with the files that the cluster has added.
     }
-  }
-
-  private func flush() throws {
-    let code = clinux_sync_file_system(path)
-    if code != 0 { throw Errno(rawValue: code) }
   }
 }

@@ -78,10 +78,7 @@ package struct ReplicaDirectory: Sendable {
   package func setSyncBase(_ base: FileTree, of id: String) async throws {
     let file = try baseFile(of: id)
     try await BlockingExecutor.run {
-      let present = FileManager.default.contents(atPath: file).flatMap {
-        try? JSONDecoder().decode(FileTree.self, from: $0)
-      }
-      if present != base { try replaceFile(file, with: JSONEncoder().encode(base)) }
+      if FileTree.decoded(fromFile: file) != base { try replaceFile(file, with: JSONEncoder().encode(base)) }
     }
   }
 

@@ -58,8 +58,7 @@ struct ReplicaManifest: Codable, Equatable, Sendable {
 
   /// Nil when the file is missing, damaged or of an unknown version.
   static func read(_ file: String) -> ReplicaManifest? {
-    guard let bytes = FileManager.default.contents(atPath: file) else { return nil }
-    let manifest = try? JSONDecoder().decode(Self.self, from: bytes)
+    let manifest = decoded(fromFile: file)
     return manifest?.version == currentVersion ? manifest : nil
   }
 

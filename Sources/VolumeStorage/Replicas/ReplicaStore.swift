@@ -18,7 +18,7 @@ package final class ReplicaStore: Sendable {
     self.copies = copies
   }
 
-  package var replicaGroups: [String] { groups(withSuffix: ".replica") }
+  package var replicaGroups: [String] { VolumeDirectories.ids(in: directories.root, suffix: ".replica") }
 
   package func directory(of group: String) throws -> ReplicaDirectory {
     ReplicaDirectory(path: "\(try directories.path(group)).replica", directories: directories, copies: copies)
@@ -45,7 +45,7 @@ package final class ReplicaStore: Sendable {
 
   package func removeIndexes(keeping kept: Set<String>) {
     unsaved.withLock { $0 = $0.filter { kept.contains($0.key) } }
-    for group in groups(withSuffix: ".sent") where !kept.contains(group) {
+    for group in VolumeDirectories.ids(in: directories.root, suffix: ".sent") where !kept.contains(group) {
       if let file = try? indexFile(of: group) { unlink(file) }
     }
   }
@@ -62,9 +62,4 @@ package final class ReplicaStore: Sendable {
   }
 
   private func indexFile(of group: String) throws -> String { "\(try directories.path(group)).sent" }
-
-  private func groups(withSuffix suffix: String) -> [String] {
-    VolumeDirectories.names(in: directories.root).filter { $0.hasSuffix(suffix) }
-      .map { String($0.dropLast(suffix.count)) }
-  }
 }

@@ -1,4 +1,3 @@
-import CLinux
 package import ClusterModel
 import Foundation
 import SystemPackage
@@ -17,7 +16,7 @@ package struct RestoredData: Sendable {
     try await directories.make(fetch.volume.dataID, name: fetch.volume.name) { data in
       let parent = FilePath(data).removingLastComponent().string
       let top = try await Self.fetch(fetch, in: parent, allowsFile: Self.isPlainName(fetch.fileName), download)
-      _ = try checked(rename(top, Self.type(of: top) == S_IFDIR ? data : "\(data)/\(fetch.fileName)"))
+      try checked(rename(top, fileType(of: top) == S_IFDIR ? data : "\(data)/\(fetch.fileName)"))
       try await Program.removeTree("\(parent)/fetched")
       try await onOwnThread { try StoredRecord(fetch.volume).write(to: "\(parent)/record.json") }
       try await VolumeDirectories.syncFileSystem(of: data)
@@ -64,13 +63,10 @@ package struct RestoredData: Sendable {
     if let reason = obstacle(to: staged, of: fetch, mounts: mounts, writers: writers) {
       throw WarrenError(.failedPrecondition, "\(path) cannot be replaced; \(reason)")
     }
-    let files = FileManager.default
-    try files.createDirectory(
-      atPath: directories.notesRoot, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try createDirectories(directories.notesRoot, mode: 0o700)
     try replaceFile(try note(staged.id), with: JSONEncoder().encode(staged))
-    try files.createDirectory(
-      atPath: staged.directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755])
-    _ = try checked(mkdir(staged.work, 0o700))
+    try createDirectories(staged.directory, mode: 0o755)
+    try checked(mkdir(staged.work, 0o700))
     return staged
   }
 
@@ -91,7 +87,7 @@ package struct RestoredData: Sendable {
       return "the files have to be fetched into \(staged.directory), which \(writer) writes to; "
         + "run 'warren service stop \(writer)' first"
     }
-    if fetch.requiresEmptyPath, Self.type(of: path) != nil, (try? StagedPath.entries(of: path))?.isEmpty != true {
+    if fetch.requiresEmptyPath, fileType(of: path) != nil, (try? StagedPath.entries(of: path))?.isEmpty != true {
       return "it has files already; use them with 'warren volume release \(fetch.volume.name)', "
         + "or replace them with 'warren backup restore \(fetch.volume.name)'"
     }
@@ -101,11 +97,11 @@ package struct RestoredData: Sendable {
   /// - Returns: where the replaced files are; empty if there were none.
   private func trashReplaced(by staged: StagedPath, now: Timestamp) async throws -> String {
     let entry = "\(staged.old)/\(staged.name)"
-    let source = !staged.isMountPoint && Self.type(of: entry) == S_IFDIR ? entry : staged.old
+    let source = !staged.isMountPoint && fileType(of: entry) == S_IFDIR ? entry : staged.old
     var volume = VolumeCopy(dataID: staged.id, name: ClusterVolume.Origin(project: "replaced", path: staged.path).name)
     volume.deletedAt = now
     let subject = "the earlier files of \(staged.path)"
-    if !directories.trash.contains(staged.id), Self.type(of: source) != nil, try !firstNames(1, in: source).isEmpty,
+    if !directories.trash.contains(staged.id), fileType(of: source) != nil, try !firstNames(1, in: source).isEmpty,
       try await !move(source, into: volume)
     {
       return "\(subject) are in \(source), because the disk of the trash has no room for them; "
@@ -146,8 +142,8 @@ package struct RestoredData: Sendable {
     if isPlainName(fetch.snapshot.top) {
       try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
       try await download(directory)
-      if type(of: top) == S_IFDIR || type(of: top) == S_IFREG && allowsFile { return top }
-      if type(of: top) == S_IFREG {
+      if fileType(of: top) == S_IFDIR || fileType(of: top) == S_IFREG && allowsFile { return top }
+      if fileType(of: top) == S_IFREG {
         throw WarrenError(.failedPrecondition, "\(subject) is one file, not a directory; restore it with --as NEW")
       }
     }
@@ -171,8 +167,8 @@ package struct RestoredData: Sendable {
 
   private func staged(_ id: String) throws -> StagedPath? {
     let file = try note(id)
-    guard Self.type(of: file) != nil else { return nil }
-    let staged = try? JSONDecoder().decode(StagedPath.self, from: Data(contentsOf: URL(filePath: file)))
+    guard fileType(of: file) != nil else { return nil }
+    let staged = StagedPath.decoded(fromFile: file)
     if let staged, staged.id == id, staged.path.hasPrefix("/") { return staged }
     throw WarrenError(
       .dataLoss, "\(file) is damaged; put back what \(StagedPath.prefix)\(id)/old holds, then delete that file")
@@ -180,17 +176,9 @@ package struct RestoredData: Sendable {
 
   /// Follows symbolic links as far as the path exists.
   private static func resolved(_ path: String) -> String {
-    if let real = realpath(path, nil) {
-      defer { free(real) }
-      return String(cString: real)
-    }
+    if let real = OriginalData.realPath(path) { return real }
     guard let name = FilePath(path).lastComponent else { return path }
     return FilePath(resolved(FilePath(path).removingLastComponent().string)).appending(name).string
-  }
-
-  private static func type(of path: String) -> mode_t? {
-    var file = clinux_file()
-    return clinux_lstat(path, &file) ? file.mode & S_IFMT : nil
   }
 
   private static func isPlainName(_ name: String) -> Bool {

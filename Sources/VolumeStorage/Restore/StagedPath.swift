@@ -1,5 +1,6 @@
 import CLinux
 import ClusterModel
+import FileCopy
 import Foundation
 import SystemPackage
 
@@ -28,14 +29,14 @@ struct StagedPath: Codable, Sendable {
 
   /// - Parameter fetched: the restored directory or file.
   func take(_ fetched: String) throws {
-    if !isMountPoint { _ = try checked(mkdir(new, 0o700)) }
-    _ = try checked(rename(fetched, isMountPoint ? new : "\(new)/\(name)"))
-    _ = try checked(mkdir(old, 0o755))
+    if !isMountPoint { try checked(mkdir(new, 0o700)) }
+    try checked(rename(fetched, isMountPoint ? new : "\(new)/\(name)"))
+    try checked(mkdir(old, 0o755))
     if isMountPoint { try Self.copyAttributes(of: path, to: old) }
   }
 
   func install() throws {
-    _ = try checked(access(new, F_OK))
+    try checked(access(new, F_OK))
     try moveEntries(of: directory, to: old)
     try mark(new, as: incoming)
     try moveEntries(of: incoming, to: directory)
@@ -53,7 +54,7 @@ struct StagedPath: Codable, Sendable {
   }
 
   private func mark(_ source: String, as target: String) throws {
-    _ = try checked(rename(source, target))
+    try checked(rename(source, target))
     try VolumeDirectories.syncBlocking([work])
   }
 
@@ -65,39 +66,27 @@ struct StagedPath: Codable, Sendable {
     for entry in isMountPoint ? try Self.entries(of: source) : [Array(name.utf8CString)] {
       if renameat(from, entry, to, entry) != 0, errno != ENOENT { throw Errno(rawValue: errno) }
     }
-    _ = try checked(fsync(to))
-    _ = try checked(fsync(from))
+    try checked(fsync(to))
+    try checked(fsync(from))
   }
 
   /// Those that hold data, as C strings: a name need not be UTF-8.
   static func entries(of path: String) throws -> [[CChar]] {
-    guard let directory = opendir(path) else { throw Errno(rawValue: errno) }
-    defer { closedir(directory) }
-    var entries: [[CChar]] = []
-    while true {
-      errno = 0
-      guard let start = readdir(directory)?.pointer(to: \.d_name.0) else {
-        if errno == 0 { return entries }
-        throw Errno(rawValue: errno)
-      }
-      let name = String(cString: start)
-      if [".", "..", "lost+found"].contains(name) || name.hasPrefix(prefix) { continue }
-      entries.append(Array(UnsafeBufferPointer(start: start, count: strlen(start) + 1)))
-    }
+    try Inode.names(in: path).filter { $0.text != "lost+found" && !$0.text.hasPrefix(prefix) }.map(\.cString)
   }
 
   /// The owner, the mode and the extended attributes.
   private static func copyAttributes(of source: String, to target: String) throws {
     var file = clinux_file()
     guard clinux_lstat(source, &file) else { throw Errno(rawValue: errno) }
-    _ = try checked(chown(target, file.uid, file.gid))
+    try checked(chown(target, file.uid, file.gid))
     for name in attributeNames(of: target) { lremovexattr(target, name) }
     var value = [UInt8](repeating: 0, count: 1 << 16)
     for name in attributeNames(of: source) {
       let size = lgetxattr(source, name, &value, value.count)
       guard size >= 0, lsetxattr(target, name, value, size, 0) == 0 else { throw Errno(rawValue: errno) }
     }
-    _ = try checked(chmod(target, file.mode & 0o7777))
+    try checked(chmod(target, file.mode & 0o7777))
   }
 
   private static func attributeNames(of path: String) -> [[CChar]] {
