@@ -63,9 +63,9 @@ struct Forwarding: Sendable {
     names().filter { $0 != "lo" && !own.owns($0) && !exists("\($0)/master") && (!isBridge($0) || ports(of: $0).contains(where: isHardware)) }
   }
 
-  private func names() -> [String] { ((try? FileManager.default.contentsOfDirectory(atPath: interfaces)) ?? []).sorted() }
+  private func names() -> [String] { directoryNames(in: interfaces).sorted() }
   private func ports(of bridge: String) -> [String] {
-    (try? FileManager.default.contentsOfDirectory(atPath: "\(interfaces)/\(bridge)/brif")) ?? []
+    directoryNames(in: "\(interfaces)/\(bridge)/brif")
   }
   private func isBridge(_ name: String) -> Bool { exists("\(name)/bridge") }
   private func isHardware(_ name: String) -> Bool { exists("\(name)/device") }

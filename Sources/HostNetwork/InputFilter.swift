@@ -25,9 +25,8 @@ package struct InputFilter: Sendable, Hashable {
       let rules = chain.reachedRules + chain.calledRules
       let closed = ports.filter { port in !rules.contains { admits(port, transport, $0) } }
       if closed.isEmpty { return nil }
-      let targets = Ruleset.targets(in: chain.reachedRules)
       return InputFilter(
-        table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: targets.contains { $0.hasPrefix("ufw-") }, closedPorts: closed)
+        table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: chain.isUFW, closedPorts: closed)
     }
   }
 

@@ -241,7 +241,7 @@ package actor NodeFirewall {
     (published, remote, cluster, isRemoved) = ([:], [:], ClusterRules(configuration), true)
     closeReservations()
     _ = await lastWrite?.result
-    try await Tool.check("nft", ["-f", "-"], input: portRules.removal + cluster.removal)
+    try await Ruleset.load(Ruleset.removal(of: configuration.table) + Ruleset.removal(of: configuration.clusterTable))
     try await ForwardPolicy(configuration.links).forbid()
     try await PeerPort(configuration.links).forbid()
   }
@@ -269,7 +269,7 @@ package actor NodeFirewall {
     if script.isEmpty { return }
     let isReported = writesPorts || !changes.isElementsOnly
     if isReported { ownTransactions += 1 }
-    do { try await Tool.check("nft", ["-f", "-"], input: script) } catch {
+    do { try await Ruleset.load(script) } catch {
       if isReported { ownTransactions = max(0, ownTransactions - 1) }
       isStale = true
       throw error

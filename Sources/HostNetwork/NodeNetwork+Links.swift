@@ -15,8 +15,8 @@ extension NodeNetwork {
 
   package func inventory() -> Inventory {
     // Links first: a namespace is there before its link is, so that links without one are strays and not news.
-    let links = (try? FileManager.default.contentsOfDirectory(atPath: "/sys/class/net/\(configuration.bridge)/brif")) ?? []
-    let all = (try? FileManager.default.contentsOfDirectory(atPath: "/sys/class/net")) ?? []
+    let links = directoryNames(in: "/sys/class/net/\(configuration.bridge)/brif")
+    let all = directoryNames(in: "/sys/class/net")
     let routed = all.compactMap(configuration.links.address(ofTaskLink:))
     return Inventory(ids: list(), links: Set(links.filter { $0.hasPrefix("veth") }), routed: routed)
   }

@@ -89,7 +89,7 @@ package final class NodeNetwork: Sendable {
 
   func namespaces() -> Set<String> {
     let prefix = "\(configuration.bridge)-"
-    let names = (try? FileManager.default.contentsOfDirectory(atPath: NetworkNamespace.folder)) ?? []
+    let names = directoryNames(in: NetworkNamespace.folder)
     let ids = names.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
     // An id is `<task>-<attempt>`. With another hyphen it is of a bridge whose name goes on behind ours, such as warren0-b.
     return Set(ids.filter { id in id.count { $0 == "-" } <= 1 })

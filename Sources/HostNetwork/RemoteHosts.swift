@@ -29,9 +29,8 @@ package enum RemoteHosts {
   }
 
   static func servers(in resolvConf: String) -> [IPv4Address] {
-    resolvConf.split(whereSeparator: \.isNewline).compactMap { line in
-      let words = line.split(whereSeparator: \.isWhitespace)
-      return words.count > 1 && words[0] == "nameserver" ? IPv4Address(words[1]) : nil
+    ResolverConfiguration.words(in: resolvConf).compactMap { words in
+      words.count > 1 && words[0] == "nameserver" ? IPv4Address(words[1]) : nil
     }
   }
 

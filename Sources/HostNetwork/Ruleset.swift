@@ -17,6 +17,8 @@ struct Ruleset {
     var neighbourRules: [[Object]]
     /// The rules of the chains that it jumps to, directly or not.
     var calledRules: [[Object]]
+
+    var isUFW: Bool { Ruleset.targets(in: reachedRules).contains { $0.hasPrefix("ufw-") } }
   }
 
   private let objects: [Object]
@@ -26,6 +28,16 @@ struct Ruleset {
     let listing = try? await Tool.run("nft", ["-j", "--terse", "list", "ruleset"], outputLimit: 1 << 26)
     return listing?.succeeded == true ? listing?.output : nil
   }
+
+  /// Runs one transaction.
+  /// - Parameter namespace: the path of a network namespace; nil for the node's.
+  static func load(_ script: String, in namespace: String? = nil) async throws {
+    let entry = namespace.map { ["--net=\($0)", "nft"] } ?? []
+    try await Tool.check(namespace == nil ? "nft" : "nsenter", entry + ["-f", "-"], input: script)
+  }
+
+  /// Adding the table first makes the deletion succeed when there is none.
+  static func removal(of table: String) -> String { "add table ip \(table)\ndelete table ip \(table)\n" }
 
   init(_ json: String) {
     objects = ((try? JSONSerialization.jsonObject(with: Data(json.utf8))) as? Object)?["nftables"] as? [Object] ?? []

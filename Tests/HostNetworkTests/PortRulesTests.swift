@@ -1,7 +1,8 @@
 import ClusterModel
 import Foundation
-import HostNetwork
 import Testing
+
+@testable import HostNetwork
 
 @Suite struct PortRulesTests {
   private let rules = PortRules(table: "warren_t", bridge: "warren0", subnet: "10.88.0.0/16")

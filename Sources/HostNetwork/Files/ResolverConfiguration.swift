@@ -21,7 +21,7 @@ package enum ResolverConfiguration {
   /// For a task in the cluster network. The cluster's domain is searched first, so that the name of a service never
   /// waits for a server outside.
   package static func clusterText(host: String) -> String {
-    let lines = host.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
+    let lines = words(in: host)
     // Of several such lines the last counts: resolv.conf(5).
     let domains = lines.last { $0.first == "search" || $0.first == "domain" }?.dropFirst().filter { $0 != "." } ?? []
     let own = [["nameserver", "\(ClusterResolver.address)"], ["search", ClusterResolver.domain] + domains]
@@ -31,7 +31,7 @@ package enum ResolverConfiguration {
   /// The cluster's domain stays first. Its resolver stays the only server, and forwards to the task's own.
   static func text(_ usual: String, with options: ContainerOptions) -> String {
     if options.dns.isEmpty, options.dnsSearch.isEmpty, options.dnsOptions.isEmpty { return usual }
-    let lines = usual.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
+    let lines = words(in: usual)
     func values(_ key: String, own: [String], keeping kept: String = "") -> [String] {
       let found = lines.filter { $0.first == key }.flatMap { $0.dropFirst() }
       return own.isEmpty ? found : found.filter { $0 == kept } + own.filter { $0 != "." }
@@ -43,6 +43,11 @@ package enum ResolverConfiguration {
       ["options"] + values("options", own: options.dnsOptions),
     ]
     return (servers + others).filter { $0.count > 1 }.map { $0.joined(separator: " ") + "\n" }.joined()
+  }
+
+  /// By line.
+  static func words(in text: String) -> [[String]] {
+    text.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
   }
 
   private static func filtered(_ text: String, keepingServers: Bool = true) -> String {

@@ -7,12 +7,6 @@ package struct VRRPFilter: Sendable, Hashable {
   package var chain: String
   package var isUFW: Bool
 
-  package init(table: String, chain: String, isUFW: Bool) {
-    self.table = table
-    self.chain = chain
-    self.isUFW = isUFW
-  }
-
   /// - Parameter instance: without one, rules for certain interfaces or addresses are ignored.
   package static func find(for instance: VRRPInstance?) async -> Self? {
     await Ruleset.json().flatMap { parse($0, instance: instance) }
@@ -28,8 +22,7 @@ package struct VRRPFilter: Sendable, Hashable {
       return rules.compactMap(drops).first ?? (chain.hasDropPolicy || chain.endsInDrop)
     }
     guard let chain else { return nil }
-    let isUFW = Ruleset.targets(in: chain.reachedRules).contains { $0.hasPrefix("ufw-") }
-    return Self(table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: isUFW)
+    return Self(table: "\(chain.family) \(chain.table)", chain: chain.name, isUFW: chain.isUFW)
   }
 
   /// Nil for a rule without a final verdict.

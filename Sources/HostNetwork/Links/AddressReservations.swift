@@ -10,7 +10,7 @@ struct AddressReservations: Sendable {
   /// The id is empty for a moment while an address is given out, and for good when the power was cut before it was on
   /// the disk: the file is empty or has NUL bytes then.
   var all: [(address: IPv4Address, id: String)] {
-    ((try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []).compactMap { name in
+    directoryNames(in: directory).compactMap { name in
       guard let address = IPv4Address(name), let data = FileManager.default.contents(atPath: "\(directory)/\(name)") else { return nil }
       return (address, String(decoding: data.prefix { $0 != 0 && $0 != 0x0d && $0 != 0x0a }, as: UTF8.self))
     }

@@ -41,6 +41,6 @@ package enum FenceRules: Hashable, Sendable {
 
   package func write(in namespace: String) async throws {
     if self == .remove, access(namespace, F_OK) != 0 { return }
-    try await Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: script)
+    try await Ruleset.load(script, in: namespace)
   }
 }

@@ -15,7 +15,7 @@ package struct NamespaceRules {
     let chains = translation
     if chains.isEmpty { return }
     let script = "table ip warren_task {\n\(chains)}\n"
-    try await Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: script)
+    try await Ruleset.load(script, in: namespace)
     if spec.fixedAddresses.isEmpty { return }
     // A `TickleACK` is outside the window, and would not be translated otherwise.
     let setting = "/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal"

@@ -7,8 +7,6 @@ package struct RelayRules: Sendable {
 
   package init(device: String) { self.device = device }
 
-  private var removal: String { "add table ip \(device)\ndelete table ip \(device)\n" }
-
   /// Writes nothing while they are in place.
   package func install(_ range: ClusterRange) async throws {
     try await ForwardPolicy(relay: device).allow()
@@ -29,11 +27,11 @@ package struct RelayRules: Sendable {
       }
 
       """
-    try await Tool.check("nft", ["-f", "-"], input: removal + rules)
+    try await Ruleset.load(Ruleset.removal(of: device) + rules)
   }
 
   package func remove() async throws {
-    try await Tool.check("nft", ["-f", "-"], input: removal)
+    try await Ruleset.load(Ruleset.removal(of: device))
     try await ForwardPolicy(relay: device).forbid()
   }
 }

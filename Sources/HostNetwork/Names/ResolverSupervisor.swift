@@ -107,7 +107,7 @@ package actor ResolverSupervisor {
   /// Answers the container's queries from now on.
   package func attach(_ container: String, _ network: Container) async throws {
     let namespace = network.namespace
-    async let redirected = Tool.check("nsenter", ["--net=\(namespace)", "nft", "-f", "-"], input: Self.redirect)
+    async let redirected: Void = Ruleset.load(Self.redirect, in: namespace)
     let sockets: ResolverSockets
     do { sockets = try ResolverSockets(in: namespace) } catch {
       throw WarrenError(.internalError, "could not open the DNS sockets of container \(container); \(error)")
@@ -116,7 +116,7 @@ package actor ResolverSupervisor {
     clients[container] = Client(address: network.address, sockets: sockets)
     serve(container)
     try await start()
-    _ = try await redirected
+    try await redirected
   }
 
   /// Closes the sockets of all other containers. They would keep their network namespaces alive.

@@ -7,16 +7,12 @@ enum HostAddress {
   /// Asks the kernel as a server does, so that the whole of 127.0.0.0/8 counts, and every address where `ip_nonlocal_bind` is set (for one
   /// that moves between machines).
   static func canListen(on text: String) -> Bool {
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    guard inet_pton(AF_INET, text, &address.sin_addr) == 1 else { return false }
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+    var address = [UInt8](repeating: 0, count: 4)
+    guard inet_pton(AF_INET, text, &address) == 1 else { return false }
     // Without a socket nothing is known against it.
-    guard descriptor >= 0 else { return true }
-    defer { close(descriptor) }
-    return withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }
-    } || errno != EADDRNOTAVAIL
+    guard let socket = try? Socket(AF_INET, .stream) else { return true }
+    do { try socket.bind(to: RawAddress(IPv4Address(bytes: address))) } catch { return error.code != EADDRNOTAVAIL }
+    return true
   }
 
   /// The IPv4 addresses of all interfaces, in the kernel's order.

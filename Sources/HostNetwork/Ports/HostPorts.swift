@@ -1,6 +1,7 @@
 package import ClusterModel
 import Foundation
 import Glibc
+import Sockets
 
 /// Looks for what stands in the way of the ports that a task wants to publish: other programs of the machine that listen there, whose
 /// connections the rules would silently take, and addresses that are not this machine's.
@@ -38,19 +39,10 @@ package enum HostPorts {
   /// False says nothing. A UDP socket that is taken would look like one that listens to whoever else is checking.
   private static func isFree(_ port: PublishedPort) -> Bool {
     guard port.transport == .tcp, let ip = port.hostIP.isEmpty ? 0 : IPv4Address(port.hostIP)?.rawValue else { return false }
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return false }
-    defer { close(descriptor) }
+    guard let socket = try? Socket(AF_INET, .stream) else { return false }
     // Connections that are over, and sockets that only connected from there, do not count.
-    var yes: Int32 = 1
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = port.hostPort.bigEndian
-    address.sin_addr.s_addr = ip.bigEndian
-    return withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }
-    }
+    socket.set(SO_REUSEADDR, to: Int32(1))
+    return (try? socket.bind(to: RawAddress(IPv4Address(rawValue: ip), port: port.hostPort))) != nil
   }
 
   /// Whether this process has reserved the TCP port for a task, and nothing else listens on it.
@@ -58,7 +50,7 @@ package enum HostPorts {
     let sockets = allSockets().filter { $0.transport == .tcp && $0.port == port }
     guard !sockets.isEmpty, sockets.allSatisfy(\.isReservation) else { return false }
     let files = FileManager.default
-    let descriptors = (try? files.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+    let descriptors = directoryNames(in: "/proc/self/fd")
     let own = descriptors.compactMap { try? files.destinationOfSymbolicLink(atPath: "/proc/self/fd/\($0)") }
     return sockets.allSatisfy { own.contains("socket:[\($0.inode)]") }
   }
@@ -76,8 +68,8 @@ package enum HostPorts {
   /// `nginx (pid 812)`: the first process that has the socket open.
   private static func owner(of inode: UInt64) -> String? {
     let files = FileManager.default
-    for pid in (try? files.contentsOfDirectory(atPath: "/proc")) ?? [] where pid.allSatisfy(\.isNumber) {
-      for descriptor in (try? files.contentsOfDirectory(atPath: "/proc/\(pid)/fd")) ?? [] {
+    for pid in directoryNames(in: "/proc") where pid.allSatisfy(\.isNumber) {
+      for descriptor in directoryNames(in: "/proc/\(pid)/fd") {
         guard (try? files.destinationOfSymbolicLink(atPath: "/proc/\(pid)/fd/\(descriptor)")) == "socket:[\(inode)]" else { continue }
         let name = (try? String(contentsOfFile: "/proc/\(pid)/comm", encoding: .utf8))?.trimmed ?? "a program"
         return "\(name) (pid \(pid))"

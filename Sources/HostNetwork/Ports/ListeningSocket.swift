@@ -34,6 +34,6 @@ struct ListeningSocket: Hashable {
     guard text.count == 8, let number = UInt32(text, radix: 16), number != 0 else {
       return text.count == 8 || text.allSatisfy { $0 == "0" } ? "" : "v6:\(text)"
     }
-    return (0..<4).map { String(number >> ($0 * 8) & 0xff) }.joined(separator: ".")
+    return IPv4Address(rawValue: number.byteSwapped).description
   }
 }

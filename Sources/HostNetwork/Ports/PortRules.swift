@@ -31,16 +31,10 @@ package struct PortRules: Sendable {
   /// The bridge's IPv4 subnet: `10.88.0.0/16`.
   package var subnet: String
 
-  package init(table: String, bridge: String, subnet: String) {
-    self.table = table
-    self.bridge = bridge
-    self.subnet = subnet
-  }
-
   /// The transaction for `nft -f -` after which exactly these tasks are published, and all tasks reach the outside.
   package func script(publishing tasks: [PublishedTask]) -> String {
     let publish = publishRules(tasks).map { "    \($0)\n" }.joined()
-    return removal + """
+    return Ruleset.removal(of: table) + """
       table ip \(table) {
         chain publish {
       \(publish)  }
@@ -81,9 +75,6 @@ package struct PortRules: Sendable {
 
       """
   }
-
-  /// The transaction that removes every rule of ours. Adding the table first makes the deletion succeed when there is none.
-  package var removal: String { "add table ip \(table)\ndelete table ip \(table)\n" }
 
   private struct Listener: Hashable {
     var ip: String

@@ -33,9 +33,6 @@ struct ClusterRules {
 
   init(_ configuration: NetworkConfiguration) { (table, links) = (configuration.clusterTable, configuration.links) }
 
-  /// Adding the table first makes the deletion succeed when there is none.
-  var removal: String { "add table ip \(table)\ndelete table ip \(table)\n" }
-
   /// The next script replaces the table.
   mutating func invalidate() { isWritten = false }
 
@@ -87,8 +84,8 @@ struct ClusterRules {
     let touched = exchange(&touched, with: [:])
     guard exchange(&isWritten, with: true) else {
       (pickers, missingPickers) = ([], Set(routes.values.map(\.targets.count) + [1]))
-      let chains = takePickers()
-      return (removal + layout.table(named: table, links: links) + chains + commands("add", Array(wanted.keys)), false)
+      let chains = layout.table(named: table, links: links) + takePickers()
+      return (Ruleset.removal(of: table) + chains + commands("add", Array(wanted.keys)), false)
     }
     let chains = takePickers()
     let removed = touched.filter { $0.value && wanted[$0.key] == nil }.map { Element(set: $0.key.set, key: $0.key.key) }
