@@ -5,7 +5,7 @@ package import ClusterModel
 extension Restic {
   /// Fails within `shortTimeout` if the repository cannot be read.
   package func reachableSnapshots() async throws -> [BackupSnapshot] {
-    try await run(["cat", "config", "--no-lock"], timeout: Self.shortTimeout)
+    try await probe(writing: false)
     return try await snapshots()
   }
 

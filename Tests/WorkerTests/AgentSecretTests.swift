@@ -59,7 +59,7 @@ import Testing
     try await AgentFixture.with { node in
       try await start(secret(isMemoryOnly: isMemoryOnly), on: node)
       if isMemoryOnly {
-        #expect(try await Journal(path: node.journalPath).secrets().secrets.map(\.data) == [nil])
+        #expect(try await Journal(path: node.journalPath).secrets.read().records.map(\.data) == [nil])
       } else {
         try FileManager.default.removeItem(atPath: "\(node.directory)/security/journal-key")
       }
@@ -99,7 +99,7 @@ import Testing
           ["", "-wal"].allSatisfy { FileManager.default.contents(atPath: node.journalPath + $0)?.range(of: sealed) == nil }
         }
       }
-      #expect(try await journal.secrets().secrets.isEmpty)
+      #expect(try await journal.secrets.read().records.isEmpty)
     }
   }
 

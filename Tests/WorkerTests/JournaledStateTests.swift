@@ -75,6 +75,6 @@ import Testing
     #expect(try await state.load().secrets.isEmpty)
     await state.save(assignment(["a"], isComplete: true))
     #expect(try await state.load() == assignment(["a"]))
-    #expect(try await journal.secrets().unreadable.isEmpty)
+    #expect(try await journal.secrets.read().unreadable.isEmpty)
   }
 }

@@ -44,11 +44,13 @@ extension Agent {
   }
 
   func lookAtEngine(within limit: Duration) async {
-    let look: Result<String, any Error>
-    do { look = .success(try await runtime.version(within: limit)) } catch { look = .failure(error) }
+    let look: EngineState
+    do { look = .well(version: try await runtime.version(within: limit)) } catch {
+      // The same words as long as it lasts, so that nothing is stored again and again.
+      look = .ill(engine.problem ?? WarrenError.message(of: error))
+    }
     if Task.isCancelled { return }
-    let before = engine
-    engine = before.after(look) { WarrenError.message(of: $0) }
+    let before = exchange(&engine, with: look)
     if let problem = engine.problem {
       if before.problem == nil { logger.warning("runtime.not-answering", metadata: ["reason": "\(problem)"]) }
       // What is being made waits for the engine, and for nothing else.

@@ -15,7 +15,7 @@ extension Agent {
     let alive = records.filter { !$0.status.state.isTerminal && states[$0.containerID] != nil }
     let running = alive.compactMap { record -> AdoptedContainer? in
       guard case .running? = states[record.containerID] else { return nil }
-      var container = TaskContainer(task: record.task, attempt: record.attempt)
+      var container = record.container
       container.task.status = record.status
       return AdoptedContainer(container, isServing: Self.isServing(record))
     }
@@ -23,8 +23,7 @@ extension Agent {
     let wanted = WantedContainers(containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)))
     try await patiently { try await self.lifecycle.sweep { wanted } }
     for record in records {
-      let container = TaskContainer(task: record.task, attempt: record.attempt)
-      watch(record, found: states[container.id], births)
+      watch(record, found: states[record.containerID], births)
     }
     logger.info("worker.recovered", metadata: ["tasks": "\(records.count)", "containers": "\(found.count)"])
   }
@@ -55,16 +54,16 @@ extension Agent {
   /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and others may have
   /// killed or made things behind our back. Beside that, collects images when their disk is nearly full.
   func keepClean() async {
-    let (signals, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    let signal = ChangeSignal()
     await withDiscardingTaskGroup { group in
-      group.addTask { for await _ in self.runtime.reconnections() { signal.yield() } }
+      group.addTask { for await _ in self.runtime.reconnections() { signal.send() } }
       if let interval = configuration.sweepInterval {
-        group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { signal.yield() } }
+        group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { signal.send() } }
       }
       if let interval = configuration.diskInterval {
         group.addTask { while (try? await self.clock.sleep(for: interval)) != nil { await self.collectImages() } }
       }
-      for await _ in signals { await sweep() }
+      for await _ in signal.stream { await sweep() }
       group.cancelAll()
     }
   }

@@ -13,7 +13,7 @@ extension Agent {
     do { records = try await journal.load() } catch {
       return logger.error("shutdown.journal-unreadable", metadata: ["error": "\(error)"])
     }
-    let containers = records.filter { !$0.status.state.isTerminal }.map { TaskContainer(task: $0.task, attempt: $0.attempt) }
+    let containers = records.filter { !$0.status.state.isTerminal }.map(\.container)
     logger.notice("shutdown.stopping-containers", metadata: ["containers": "\(containers.count)"])
     for wave in Self.stopOrder(containers) {
       await withDiscardingTaskGroup { group in

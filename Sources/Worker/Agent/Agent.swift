@@ -77,15 +77,19 @@ package actor Agent {
   /// - Throws: `WarrenError(.notFound)` when this node has no such task, `.unavailable` while it does not know yet.
   package func container(of task: TaskID) throws -> (id: String, state: TaskState) {
     guard let supervisor = supervisors[task] else { throw missing(task) }
-    let status = outbox.latest(of: task) ?? supervisor.firstStatus
+    let status = latestStatus(of: supervisor)
     return (status.containerID, status.state)
+  }
+
+  private func latestStatus(of supervisor: TaskSupervisor) -> TaskStatus {
+    outbox.latest(of: supervisor.id) ?? supervisor.firstStatus
   }
 
   /// The tasks that run, each with its latest status.
   var runningTasks: [ClusterTask] {
     supervisors.values.compactMap { supervisor in
       var task = supervisor.firstTask
-      task.status = outbox.latest(of: supervisor.id) ?? supervisor.firstStatus
+      task.status = latestStatus(of: supervisor)
       return task.status.state == .running ? task : nil
     }
   }
@@ -93,7 +97,7 @@ package actor Agent {
   /// Of the service that the task names in `networkOf`: the container of its own slot, else of the lowest.
   private func networkOwner(for task: ClusterTask) -> TaskContainer? {
     let running = supervisors.values.compactMap { other -> TaskContainer? in
-      let status = outbox.latest(of: other.id) ?? other.firstStatus
+      let status = latestStatus(of: other)
       let fits = other.firstTask.serviceName.lowercased() == task.spec.networkOf.lowercased() && status.state == .running
       return fits && other.firstTask.run == nil ? TaskContainer(task: other.firstTask, attempt: status.attempt) : nil
     }
@@ -135,7 +139,7 @@ package actor Agent {
   }
 
   private func image(of supervisor: TaskSupervisor) -> String {
-    let (task, status) = (supervisor.firstTask, outbox.latest(of: supervisor.id) ?? supervisor.firstStatus)
+    let (task, status) = (supervisor.firstTask, latestStatus(of: supervisor))
     return task.spec.container.image(pinnedTo: task.imageDigest.isEmpty ? status.imageDigest : task.imageDigest)
   }
 

@@ -22,10 +22,7 @@ final class ReportOutbox: Sendable {
   func signals() -> AsyncStream<Void> {
     let (stream, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     signal.yield()
-    let older = state.withLockedValue { state in
-      defer { state.signal = signal }
-      return state.signal
-    }
+    let older = state.withLockedValue { exchange(&$0.signal, with: signal) }
     older?.finish()
     return stream
   }

@@ -13,25 +13,19 @@ actor BackupLedger {
   private let logger: Logger
   private var isLoaded = false
   private var unreported: Set<BackupRecord.ID> = []
-  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let wakeUps = ChangeSignal()
 
   init(_ journal: Journal, logger: Logger) {
     self.journal = journal
     self.logger = logger
-    table = JournalTable(
-      "backup records", logger: logger,
-      read: {
-        let records = try await journal.backupRecords()
-        return (records, [])
-      },
-      write: { try await journal.save(backupRecords: $0) })
+    table = JournalTable("backup records", journal.backupRecords, logger: logger)
   }
 
   /// Reads the journal once. Records that are lost only make their backups due.
   func load() async {
     if isLoaded { return }
     isLoaded = true
-    for var record in (try? await journal.backupRecords()) ?? [] {
+    for var record in (try? await journal.backupRecords.read().records) ?? [] {
       if record.isRunning { record.fail(Self.interruption) }
       records[record.id] = record
     }
@@ -42,7 +36,7 @@ actor BackupLedger {
     let removed = records.keys.filter { !ids.contains($0) }
     for id in removed { records[id] = nil }
     unreported = Set(records.keys)
-    wakeUps.continuation.yield()
+    wakeUps.send()
     _ = await table.save(Changes(removed: removed), isComplete: false)
   }
 
@@ -59,7 +53,7 @@ actor BackupLedger {
     }
     _ = await table.save(Changes(updated: [record]), isComplete: false)
     unreported.insert(record.id)
-    wakeUps.continuation.yield()
+    wakeUps.send()
     return record
   }
 

@@ -24,7 +24,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private let cacheDirectory: String
   private let clock: any Clock<Duration>
   private let now: @Sendable () -> Timestamp
-  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let wakeUps = ChangeSignal()
   private var plans: [String: BackupPlan] = [:]
   private var requests: [Request] = []
   private var running: (plan: String, task: Task<Void, Never>)?
@@ -45,14 +45,12 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     await ledger.load()
     guard state.isComplete || !state.backups.isEmpty else { return }
     let before = plans
-    if state.isComplete { plans = [:] }
-    for id in state.backups.removed { plans[id] = nil }
-    for plan in state.backups.updated { plans[plan.id] = plan }
+    state.apply(\.backups, to: &plans) { $0 }
     if let running, before[running.plan] != nil, plans[running.plan] == nil { running.task.cancel() }
     await ledger.keep(Set(plans.values.flatMap { $0.items.map($0.blankRecord).map(\.id) }))
     let copied = plans.values.flatMap(\.items).filter { $0.policy.method == .copy }
     await copies.keepCopies(of: Set(copied.map(\.volume.dataID)))
-    wakeUps.continuation.yield()
+    wakeUps.send()
   }
 
   package func leave() async {
@@ -68,7 +66,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
       if plans.isEmpty { continue }
       timer = Task {
         try await clock.sleep(for: Self.interval)
-        wakeUps.continuation.yield()
+        wakeUps.send()
       }
     }
     timer?.cancel()
@@ -97,11 +95,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     let job = BackupJob(plan: plan, restic: restic, copies: copies, ledger: ledger, now: now, progress: progress)
     let task = Task { await job.run() }
     running = (plan.id, task)
-    await withTaskCancellationHandler {
-      await task.value
-    } onCancel: {
-      task.cancel()
-    }
+    await task.waitForwardingCancellation()
     running = nil
   }
 
@@ -116,7 +110,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
       progress.yield(BackupProgress(item.volume.backupName, step: "waiting for another backup"))
     }
     requests.append(Request(plan: plan, progress: progress))
-    wakeUps.continuation.yield()
+    wakeUps.send()
     return stream
   }
 

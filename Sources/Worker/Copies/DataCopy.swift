@@ -7,10 +7,4 @@ package struct DataCopy: Sendable {
   /// Zero when nothing had to be frozen.
   package var frozenFor: Duration
   package var takenAt: Timestamp
-
-  package init(paths: [String: String], frozenFor: Duration, takenAt: Timestamp) {
-    self.paths = paths
-    self.frozenFor = frozenFor
-    self.takenAt = takenAt
-  }
 }

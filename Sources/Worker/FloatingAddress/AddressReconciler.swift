@@ -14,8 +14,8 @@ package actor AddressReconciler: NodeReconciler {
   private let host: any VRRPHost
   private let clock: any Clock<Duration>
   private let logger: Logger
-  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-  private let reports = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let wakeUps = ChangeSignal()
+  private let reports = ChangeSignal()
   private var plan: AddressPlan?
   /// False while a missing plan may only mean a lost journal.
   private var isPlanKnown = false
@@ -44,7 +44,7 @@ package actor AddressReconciler: NodeReconciler {
     for case .address(let new) in state.ingress.updated { plan = new }
     guard state.isComplete || plan != old else { return }
     isPlanKnown = true
-    wakeUps.continuation.yield()
+    wakeUps.send()
   }
 
   package func run() async {
@@ -59,7 +59,7 @@ package actor AddressReconciler: NodeReconciler {
 
   package func restore(_ running: [AdoptedContainer]) async -> Set<String> {
     proxies = Set(running.filter { $0.isServing && Self.isProxy($0.container) }.map(\.container.id))
-    wakeUps.continuation.yield()
+    wakeUps.send()
     return []
   }
 
@@ -156,7 +156,7 @@ package actor AddressReconciler: NodeReconciler {
   private func report() {
     let status = status
     guard exchange(&reported, with: status) != status else { return }
-    reports.continuation.yield()
+    reports.send()
     guard let status else { return }
     var fields: Logger.Metadata = ["address": "\(status.ip)", "state": "\(status.state)"]
     if !status.detail.isEmpty { fields["reason"] = "\(status.detail)" }

@@ -9,7 +9,7 @@ package actor IngressReconciler: NodeReconciler {
   private let clock: any Clock<Duration>
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
-  private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let failures = ChangeSignal()
   private var records: [String: IngressRecord] = [:]
   private var catalog: Catalog?
   private var serving: Task<Void, Never>?
@@ -28,10 +28,8 @@ package actor IngressReconciler: NodeReconciler {
   package func take(_ state: Assignment) async {
     // A lost journal is empty and not complete. The running proxy then keeps what it has.
     guard state.isComplete || !state.ingress.isEmpty else { return }
-    if state.isComplete { records = [:] }
-    for id in state.ingress.removed { records[id] = nil }
-    for record in state.ingress.updated { records[record.id] = record }
-    if !refresh() { failures.continuation.yield() }
+    state.apply(\.ingress, to: &records) { $0 }
+    if !refresh() { failures.send() }
   }
 
   /// Retries failed writes.

@@ -38,32 +38,22 @@ package final class Journal: Sendable {
 
   private static var migrations: DatabaseMigrator {
     var migrator = DatabaseMigrator()
-    migrator.registerMigration("1") { database in
-      try database.execute(sql: "CREATE TABLE task (id TEXT PRIMARY KEY, body BLOB NOT NULL, progress BLOB NOT NULL) WITHOUT ROWID")
+    func register(_ version: String, _ statements: String...) {
+      migrator.registerMigration(version) { for statement in statements { try $0.execute(sql: statement) } }
     }
-    migrator.registerMigration("2") { database in
-      try database.execute(sql: "CREATE TABLE manager (address TEXT PRIMARY KEY, node TEXT NOT NULL, weight INTEGER NOT NULL) WITHOUT ROWID")
-    }
-    migrator.registerMigration("3") { database in
-      try database.execute(sql: "CREATE TABLE founder (id INTEGER PRIMARY KEY CHECK (id = 1), number INTEGER NOT NULL)")
-    }
-    migrator.registerMigration("4") { database in
-      try database.execute(sql: "CREATE TABLE secret (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
-    }
-    migrator.registerMigration("5") { database in
-      try database.execute(sql: "CREATE TABLE network (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
-    }
-    migrator.registerMigration("6") { database in
-      try database.execute(sql: "CREATE TABLE catalog (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
-    }
-    migrator.registerMigration("7") { database in
-      try database.execute(sql: "CREATE TABLE backup_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
-      try database.execute(sql: "CREATE TABLE backup_record (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
-    }
-    migrator.registerMigration("8") { database in
-      try database.execute(sql: "CREATE TABLE standby_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
-      try database.execute(sql: "CREATE TABLE ingress (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
-    }
+    register("1", "CREATE TABLE task (id TEXT PRIMARY KEY, body BLOB NOT NULL, progress BLOB NOT NULL) WITHOUT ROWID")
+    register(
+      "2", "CREATE TABLE manager (address TEXT PRIMARY KEY, node TEXT NOT NULL, weight INTEGER NOT NULL) WITHOUT ROWID")
+    register("3", "CREATE TABLE founder (id INTEGER PRIMARY KEY CHECK (id = 1), number INTEGER NOT NULL)")
+    register("4", "CREATE TABLE secret (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
+    register("5", "CREATE TABLE network (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
+    register("6", "CREATE TABLE catalog (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
+    register(
+      "7", "CREATE TABLE backup_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)",
+      "CREATE TABLE backup_record (id TEXT PRIMARY KEY, body BLOB NOT NULL) WITHOUT ROWID")
+    register(
+      "8", "CREATE TABLE standby_plan (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)",
+      "CREATE TABLE ingress (id TEXT PRIMARY KEY, sealed BLOB NOT NULL)")
     return migrator
   }
 

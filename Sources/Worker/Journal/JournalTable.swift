@@ -4,8 +4,7 @@ import Logging
 /// Writes one kind of record to the journal, and keeps the changes that a failing disk has refused.
 actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID: Sendable {
   private let name: String
-  private let read: @Sendable () async throws -> (records: [Record], unreadable: [Record.ID])
-  private let write: @Sendable (Changes<Record>) async throws -> Void
+  private let rows: Journal.Rows<Record>
   private let logger: Logger
   private var updated: [Record.ID: Record] = [:]
   private var removed: Set<Record.ID> = []
@@ -13,15 +12,10 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
   private var isComplete = false
   private var lastWrite: Task<Bool, Never>?
 
-  init(
-    _ name: String, logger: Logger,
-    read: @escaping @Sendable () async throws -> (records: [Record], unreadable: [Record.ID]),
-    write: @escaping @Sendable (Changes<Record>) async throws -> Void
-  ) {
+  init(_ name: String, _ rows: Journal.Rows<Record>, logger: Logger) {
     self.name = name
+    self.rows = rows
     self.logger = logger
-    self.read = read
-    self.write = write
   }
 
   /// Writes these changes and all that are left from earlier calls, one call at a time.
@@ -52,7 +46,7 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
   private func flush() async -> Bool {
     do {
       let changes = try await unsaved()
-      if !changes.isEmpty { try await write(changes) }
+      if !changes.isEmpty { try await rows.write(changes) }
       reset(isComplete: false)
       return true
     } catch {
@@ -64,11 +58,11 @@ actor JournalTable<Record: Identifiable & Equatable & Sendable> where Record.ID:
   private func unsaved() async throws -> Changes<Record> {
     guard isComplete else { return Changes(updated: Array(updated.values), removed: Array(removed)) }
     // Each session begins with the complete state, and an idle node must write nothing.
-    let (records, unreadable) = try await read()
-    let stored = Dictionary(records.map { ($0.id, $0) }) { $1 }
+    let contents = try await rows.read()
+    let stored = Dictionary(contents.records.map { ($0.id, $0) }) { $1 }
     return Changes(
       updated: updated.values.filter { stored[$0.id] != $0 },
-      removed: (stored.keys + unreadable).filter { updated[$0] == nil })
+      removed: (stored.keys + contents.unreadable).filter { updated[$0] == nil })
   }
 
   private func reset(isComplete: Bool) {

@@ -14,63 +14,39 @@ struct JournaledState: Sendable {
   private let standbys: JournalTable<StandbyPlan>
   private let clock: any Clock<Duration>
   private let logger: Logger
-  private let failures = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let failures = ChangeSignal()
 
   init(_ journal: Journal, clock: any Clock<Duration>, logger: Logger) {
     self.journal = journal
     self.clock = clock
     self.logger = logger
-    secrets = JournalTable(
-      "secrets", logger: logger,
-      read: {
-        let (records, unreadable) = try await journal.secrets()
-        return (records, unreadable)
-      },
-      write: { try await journal.save(secrets: $0) })
-    network = JournalTable(
-      "network", logger: logger,
-      read: {
-        let records = try await journal.networkRecords()
-        return (records, [])
-      },
-      write: { try await journal.save(network: $0) })
-    ingress = JournalTable(
-      "ingress", logger: logger, read: { try await journal.ingressRecords() },
-      write: { try await journal.save(ingress: $0) })
-    catalog = JournalTable(
-      "catalog", logger: logger,
-      read: {
-        let records = try await journal.catalogRecords()
-        return (records, [])
-      },
-      write: { try await journal.save(catalog: $0) })
-    backups = JournalTable(
-      "backups", logger: logger, read: { try await journal.backupPlans() },
-      write: { try await journal.save(backupPlans: $0) })
-    standbys = JournalTable(
-      "standbys", logger: logger, read: { try await journal.standbyPlans() },
-      write: { try await journal.save(standbyPlans: $0) })
+    secrets = JournalTable("secrets", journal.secrets, logger: logger)
+    network = JournalTable("network", journal.network, logger: logger)
+    ingress = JournalTable("ingress", journal.ingress, logger: logger)
+    catalog = JournalTable("catalog", journal.catalog, logger: logger)
+    backups = JournalTable("backups", journal.backupPlans, logger: logger)
+    standbys = JournalTable("standbys", journal.standbyPlans, logger: logger)
   }
 
   /// The journal's contents. Not marked complete: the journal may have been lost, so absence proves nothing.
   func load() async throws -> Assignment {
     var state = Assignment()
-    let (secrets, unreadable) = try await journal.secrets()
+    let secrets = try await journal.secrets.read()
     // A manager sends them again. Until then, only the tasks that need them wait.
-    for id in unreadable { logger.error("secret.unreadable", metadata: ["value": "\(id)"]) }
-    state.secrets.updated = secrets
-    state.network.updated = try await journal.networkRecords()
-    state.ingress.updated = try await journal.ingressRecords().records
-    state.catalog.updated = try await journal.catalogRecords()
-    state.backups.updated = try await journal.backupPlans().records
-    state.standbys.updated = try await journal.standbyPlans().records
+    for id in secrets.unreadable { logger.error("secret.unreadable", metadata: ["value": "\(id)"]) }
+    state.secrets.updated = secrets.records
+    state.network.updated = try await journal.network.read().records
+    state.ingress.updated = try await journal.ingress.read().records
+    state.catalog.updated = try await journal.catalog.read().records
+    state.backups.updated = try await journal.backupPlans.read().records
+    state.standbys.updated = try await journal.standbyPlans.read().records
     state.tasks.updated = try await journal.load().map(\.task)
     return state
   }
 
   /// Leaves a failed write to `retryWrites`. A full disk must not hold up assignments: removing a task may free it.
   func save(_ assignment: Assignment) async {
-    if await !write(assignment) { failures.continuation.yield() }
+    if await !write(assignment) { failures.send() }
   }
 
   /// Retries failed writes until it is cancelled.

@@ -28,7 +28,7 @@ package actor LeaseReconciler: NodeReconciler {
   private let clock: any Clock<Duration>
   private let stopwatch: Stopwatch
   private let logger: Logger
-  private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let wakeups = ChangeSignal()
   private var table: LeaseTable
   private var file: LeasedDataFile
   /// Also those without a lease: their data may get a standby while they run.
@@ -84,7 +84,7 @@ package actor LeaseReconciler: NodeReconciler {
 
   package func release(_ containerID: String) async {
     containers[containerID] = nil
-    if stopped.remove(containerID) != nil { wakeups.continuation.yield() }
+    if stopped.remove(containerID) != nil { wakeups.send() }
   }
 
   package func sweep(_ wanted: @Sendable () async -> WantedContainers) async {
@@ -166,7 +166,7 @@ extension LeaseReconciler {
     if !table.leases.isEmpty, let records = try? await journal.load(), !isRestored {
       let boot = BootID.current()
       let started = records.filter { $0.startedIn == boot && !$0.status.state.isTerminal }
-      adopt(started.map { TaskContainer(task: $0.task, attempt: $0.attempt) })
+      adopt(started.map(\.container))
     }
     await withDiscardingTaskGroup { group in
       group.addTask { [clock] in
@@ -185,7 +185,7 @@ extension LeaseReconciler {
 
   private func requestRound() {
     isRoundDue = true
-    wakeups.continuation.yield()
+    wakeups.send()
   }
 
   private func beginRound() async -> LeaseRound {
@@ -204,7 +204,7 @@ extension LeaseReconciler {
     defer { isAskingLeader = false }
     guard let answers = try? await askLeader(requests) else { return }
     for (request, answer) in zip(requests, answers) { table.take(answer, to: request, from: .leader, in: round) }
-    wakeups.continuation.yield()
+    wakeups.send()
   }
 
   private func renewAtStandby(_ plan: StandbyPlan, _ round: LeaseRound) async {
@@ -213,7 +213,7 @@ extension LeaseReconciler {
       let reply = try await askPeer(plan.leaseRequest.wire.serializedBytes(), standby, plan)
       let answer = LeaseAnswer(wire: try Warren_V1_LeaseAnswer(serializedBytes: reply))
       table.take(answer, to: plan.leaseRequest, from: .standby(standby), in: round)
-      wakeups.continuation.yield()
+      wakeups.send()
     } catch {
       logger.debug("lease.standby-silent", metadata: ["node": "\(standby)", "error": "\(error)"])
     }

@@ -20,9 +20,7 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
   }
 
   package func take(_ state: Assignment) async {
-    if state.isComplete { terms = [:] }
-    for id in state.standbys.removed { terms[id] = nil }
-    for plan in state.standbys.updated { terms[plan.id] = plan.group.leaseTerms }
+    state.apply(\.standbys, to: &terms) { $0.group.leaseTerms }
   }
 
   /// Answers a peer that has proved the group's key. An empty answer is a refusal.
@@ -43,6 +41,6 @@ package actor StandbyGrantor: NodeReconciler, LeaseOperations {
 extension Journal {
   /// Reconcilers also take plans that a failing disk has refused. This is what the next daemon would find.
   func leaseTerms(ofGroup group: String) async -> LeaseTerms? {
-    try? await standbyPlans().records.first { $0.id == group }?.group.leaseTerms
+    try? await standbyPlans.read().records.first { $0.id == group }?.group.leaseTerms
   }
 }

@@ -37,7 +37,7 @@ package actor ClusterRouting {
   private var lastPass: Task<Void, any Error>?
   private var reported: NetworkReport?
   private var surveyed: Underlay?
-  private let work = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let work = ChangeSignal()
 
   package init(
     node: NodeID, publicKey: [UInt8], network: NodeNetwork, mesh: Mesh, resolver: ResolverSupervisor, logger: Logger
@@ -56,7 +56,7 @@ package actor ClusterRouting {
     await withDiscardingTaskGroup { group in
       group.addTask { await self.mesh.run() }
       group.addTask { await self.resolver.run() }
-      group.addTask { for await _ in self.mesh.changes { self.work.continuation.yield() } }
+      group.addTask { for await _ in self.mesh.changes { self.work.send() } }
       var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
       for await _ in work.stream {
         do {
@@ -66,7 +66,7 @@ package actor ClusterRouting {
           logger.warning("network.not-reconciled", metadata: ["error": "\(error)", "retry_in": "\(backoff.delay)"])
           group.addTask { [delay = backoff.next()] in
             try? await Task.sleep(for: delay)
-            self.work.continuation.yield()
+            self.work.send()
           }
         }
       }
@@ -76,11 +76,9 @@ package actor ClusterRouting {
   func take(_ state: Assignment) {
     publishedUDPPorts.formUnion(state.tasks.updated.flatMap(\.udpHostPorts))
     let before = standbyNodes
-    if state.isComplete { standbyNodes = [:] }
-    for id in state.standbys.removed { standbyNodes[id] = nil }
-    for plan in state.standbys.updated { standbyNodes[plan.id] = [plan.primary, plan.standbyNode].compactMap(\.self) }
-    if standbyNodes != before { work.continuation.yield() }
-    if !router.apply(state.network, isComplete: state.isComplete).isEmpty { work.continuation.yield() }
+    state.apply(\.standbys, to: &standbyNodes) { [$0.primary, $0.standbyNode].compactMap(\.self) }
+    if standbyNodes != before { work.send() }
+    if !router.apply(state.network, isComplete: state.isComplete).isEmpty { work.send() }
   }
 
   /// What the managers need to know about this machine's network.
@@ -127,7 +125,7 @@ package actor ClusterRouting {
       await resolver.restore(Dictionary(uniqueKeysWithValues: containers))
     }
     isRestored = true
-    work.continuation.yield()
+    work.send()
   }
 
   /// Returns when the container's rules are in place and its lookups are answered.
@@ -150,7 +148,7 @@ package actor ClusterRouting {
 
   /// Lets go of every container for which the answer is false.
   func keep(_ isKept: @escaping @Sendable (String) -> Bool) async {
-    if !(attached.keys.allSatisfy(isKept) && serving.keys.allSatisfy(isKept)) { work.continuation.yield() }
+    if !(attached.keys.allSatisfy(isKept) && serving.keys.allSatisfy(isKept)) { work.send() }
     attached = attached.filter { isKept($0.key) }
     serving = serving.filter { isKept($0.key) }
     await resolver.keep(isKept)
@@ -173,7 +171,7 @@ package actor ClusterRouting {
   func drain(_ container: String, isPatient: Bool) async throws -> Bool {
     let address = serving[container]
     draining[container] = address
-    defer { if draining.removeValue(forKey: container) != nil { work.continuation.yield() } }
+    defer { if draining.removeValue(forKey: container) != nil { work.send() } }
     try await withdraw(container)
     if let address { try await mesh.drain(address, isPatient: isPatient) }
     return address != nil
@@ -182,12 +180,12 @@ package actor ClusterRouting {
   /// Opens the mesh ports that were left closed because a program listened on them.
   package func retryMeshPorts() {
     router.invalidateMeshPorts()
-    work.continuation.yield()
+    work.send()
   }
 
   /// Call it at a steady interval.
   func tick(linksWereRepaired: Bool) async {
-    if loss.tick() { work.continuation.yield() }
+    if loss.tick() { work.send() }
     if linksWereRepaired { await mesh.repair() }
     await network.firewall.checkConnections(of: loss.suspectBlocks)
   }

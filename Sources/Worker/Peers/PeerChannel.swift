@@ -41,16 +41,8 @@ package final class PeerChannel: NodeReconciler {
 
   package func take(_ assignment: Assignment) async {
     let hasPlans = state.withLockedValue { state in
-      if assignment.isComplete {
-        state.keys = [:]
-        state.peers = [:]
-      }
-      for id in assignment.standbys.removed { state.keys[id] = nil }
-      for plan in assignment.standbys.updated { state.keys[plan.id] = plan.key }
-      for id in assignment.network.removed { state.peers[id] = nil }
-      for record in assignment.network.updated {
-        if case .peer(let peer) = record { state.peers[record.id] = peer }
-      }
+      assignment.apply(\.standbys, to: &state.keys) { $0.key }
+      assignment.apply(\.network, to: &state.peers) { if case .peer(let peer) = $0 { peer } else { nil } }
       return !state.keys.isEmpty
     }
     listenAddresses.continuation.yield(hasPlans ? address(of: node) : nil)

@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import NIOConcurrencyHelpers
 import Sockets
+import VolumeStorage
 
 /// A TCP connection to another node, which carries frames: a 32-bit length, then that many bytes.
 ///
@@ -43,22 +44,15 @@ final class PeerConnection: Sendable {
 
   /// Each call has a thread of its own, so a lease never waits behind a copy.
   private func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-    let (results, sink) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
-    Thread.detachNewThread { sink.yield(Result(catching: work)) }
-    for await result in results {
-      do { return try result.get() } catch let error as SystemError {
-        let isTimeout = error.code == EAGAIN || error.code == EINPROGRESS
-        throw Self.unreachable(peer, isTimeout ? "timed out" : error.description.lowercased())
-      }
+    do { return try await onOwnThread(work) } catch let error as SystemError {
+      let reason = error.code == EAGAIN || error.code == EINPROGRESS ? "timed out" : error.description.lowercased()
+      throw WarrenError(
+        .unavailable,
+        "the other node does not answer at \(peer) in the cluster network (\(reason)); "
+          + "check 'warren node list' and its firewall")
+    } catch let error as CancellationError {
+      socket.shutDown()
+      throw error
     }
-    socket.shutDown()
-    throw CancellationError()
-  }
-
-  static func unreachable(_ peer: String, _ reason: String) -> WarrenError {
-    WarrenError(
-      .unavailable,
-      "the other node does not answer at \(peer) in the cluster network (\(reason)); "
-        + "check 'warren node list' and its firewall")
   }
 }

@@ -20,12 +20,12 @@ package actor OwnPortReconciler: NodeReconciler {
   private let check: Check
   private let clock: any Clock<Duration>
   private let logger: Logger
-  private let changed = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let changed = ChangeSignal()
   private var demand = PortDemand()
   private var yielded: [OwnPort.Use: OwnPort] = [:]
   /// Why the last attempt to yield or to take back has failed.
   private var problems: [OwnPort.Use: WarrenError] = [:]
-  private var wakeUps: [AsyncStream<Void>.Continuation] = []
+  private var wakeUps: [ChangeSignal] = []
   /// Until then a container that is not known yet may have a port.
   private var isRestored = false
 
@@ -84,7 +84,7 @@ package actor OwnPortReconciler: NodeReconciler {
     }
   }
 
-  private func wake() { for wakeUp in wakeUps { wakeUp.yield() } }
+  private func wake() { for wakeUp in wakeUps { wakeUp.send() } }
 
   private func port(of holder: any PortHolder) async -> OwnPort? {
     let held = await holder.ownPort
@@ -111,10 +111,10 @@ package actor OwnPortReconciler: NodeReconciler {
 
   /// The only place where this holder is moved, so that moves never overlap.
   private func follow(_ holder: any PortHolder) async {
-    let (events, wakeUp) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let wakeUp = ChangeSignal()
     wakeUps.append(wakeUp)
-    wakeUp.yield()
-    for await _ in events where isRestored {
+    wakeUp.send()
+    for await _ in wakeUp.stream where isRestored {
       while !Task.isCancelled, let port = await port(of: holder), port.isYielded != demand.wants(port) {
         do {
           if port.isYielded { try await takeBack(port, for: holder) } else { try await yield(port, of: holder) }
@@ -157,7 +157,7 @@ package actor OwnPortReconciler: NodeReconciler {
       logger.error("port.not-recorded", metadata: ["port": "\(port.port)", "error": "\(error)"])
     }
     logger.notice(event, metadata: ["port": "\(port.port)", "use": "\(port.use)", "second_port": "\(port.secondPort)"])
-    changed.continuation.yield()
+    changed.send()
   }
 
   private func pause(after error: any Error, moving port: OwnPort) async {

@@ -8,19 +8,13 @@ struct PortDemand {
   var containers: [String: [PublishedPort]] = [:]
 
   mutating func apply(_ state: Assignment) {
-    if state.isComplete {
-      tasks = [:]
-      endpoints = [:]
-    }
-    for id in state.tasks.removed { tasks[id] = nil }
-    for task in state.tasks.updated {
+    state.apply(\.tasks, to: &tasks) { task in
       let isLive = task.desiredState == .running && !task.status.state.isTerminal
-      tasks[task.id] = isLive && !task.spec.ports.isEmpty ? task.spec.ports : nil
+      return isLive && !task.spec.ports.isEmpty ? task.spec.ports : nil
     }
-    for id in state.network.removed { endpoints[id] = nil }
-    for record in state.network.updated {
-      guard case .endpoint(let endpoint) = record else { continue }
-      endpoints[record.id] = endpoint.meshPorts.isEmpty ? nil : endpoint.meshPorts
+    state.apply(\.network, to: &endpoints) { record in
+      guard case .endpoint(let endpoint) = record else { return nil }
+      return endpoint.meshPorts.isEmpty ? nil : endpoint.meshPorts
     }
   }
 

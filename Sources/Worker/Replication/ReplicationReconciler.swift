@@ -12,8 +12,8 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
   private let clock: any Clock<Duration>
-  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-  private let cleanUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let wakeUps = ChangeSignal()
+  private let cleanUps = ChangeSignal()
   private var plans: [String: StandbyPlan] = [:]
   private var hasAllPlans = false
 
@@ -40,14 +40,12 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   package func take(_ state: Assignment) async {
     guard state.isComplete || !state.standbys.isEmpty else { return }
-    if state.isComplete { plans = [:] }
-    for id in state.standbys.removed { plans[id] = nil }
-    for plan in state.standbys.updated { plans[plan.id] = plan }
+    state.apply(\.standbys, to: &plans) { $0 }
     await keeper.follow(plans.filter { $0.value.standbyNode == node })
     await feeder.follow(plans.filter { $0.value.primary == node })
     if state.isComplete { hasAllPlans = true }
-    wakeUps.continuation.yield()
-    cleanUps.continuation.yield()
+    wakeUps.send()
+    cleanUps.send()
   }
 
   package func run() async {
@@ -61,7 +59,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     }
   }
 
-  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.continuation.yield() }
+  package func sweep(_ wanted: @Sendable () async -> WantedContainers) async { cleanUps.send() }
 
   package func shutDown() async { await feeder.sendLastCopies() }
 

@@ -12,7 +12,7 @@ package actor SecretReconciler: NodeReconciler {
   private let files: SecretFiles
   private let logger: Logger
   private var desired: [SecretValue.ID: NodeSecret] = [:]
-  private var waiters: [UInt64: AsyncStream<Void>.Continuation] = [:]
+  private var waiters: [UInt64: ChangeSignal] = [:]
   private var lastWaiter: UInt64 = 0
 
   /// - Parameter directory: where a container's secrets are mounted while it is created. No other node may use it.
@@ -33,7 +33,7 @@ package actor SecretReconciler: NodeReconciler {
       desired[id] = NodeSecret(id: id, name: binding.name, data: binding.options.encoded)
     }
     for secret in state.secrets.updated { desired[secret.id] = secret }
-    for waiter in waiters.values { waiter.yield() }
+    for waiter in waiters.values { waiter.send() }
   }
 
   /// Waits until the node has all of the container's secrets.
@@ -61,14 +61,14 @@ package actor SecretReconciler: NodeReconciler {
       task.spec.container.secretReferences.map {
         Need(id: $0.reference.valueID, description: "\($0.use.kind.noun) \($0.reference.name)")
       } + task.sealedVolumes.map { Need(id: $0.credentialsID, description: "the credentials of volume \($0.name)") }
-    let (changes, waiter) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let waiter = ChangeSignal()
     lastWaiter += 1
     let number = lastWaiter
     waiters[number] = waiter
     defer { waiters[number] = nil }
-    waiter.yield()
+    waiter.send()
     var told = ""
-    for await _ in changes {
+    for await _ in waiter.stream {
       guard let missing = needs.first(where: { desired[$0.id]?.data == nil }) else {
         if !told.isEmpty { progress("") }
         return needs.reduce(into: [:]) { $0[$1.id] = desired[$1.id]?.data }

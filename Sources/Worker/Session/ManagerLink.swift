@@ -177,8 +177,7 @@ extension ManagerLink {
       state.pulse.opened(workerInterval: Duration(wire: opened.workerInterval), managerInterval: Duration(wire: opened.managerInterval))
       state.isOpen = true
       state.founder = opened.founder
-      defer { state.opening = nil }
-      return state.opening
+      return state.opening.take()
     }
     opening?.resume()
   }

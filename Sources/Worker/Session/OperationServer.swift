@@ -52,6 +52,11 @@ struct OperationServer: Sendable {
   private func run(_ start: Warren_V1_OperationStart, _ inputs: AsyncStream<Inputs>, _ writer: Writer) async throws {
     guard let operations else { throw WarrenError(.unavailable, "node \(node) is starting; it can not be asked for anything yet; try again") }
     switch start.request {
+    // These report their start themselves, after the step that may refuse them.
+    case .logs, .exec, .runBackup, .pullImage, .exportImage, .getGrantorStatus, nil: break
+    default: try await started(writer)
+    }
+    switch start.request {
     case .logs(let logs):
       let lines = try await operations.logs(of: TaskID(logs.task), LogQuery(wire: logs))
       try await started(writer)
@@ -61,50 +66,38 @@ struct OperationServer: Sendable {
       try await started(writer)
       for try await output in outputs { try await writer.write(.with { $0.exec = output.wire }) }
     case .copyFrom(let source):
-      try await started(writer)
       try await operations.copy(CopySource(wire: source), from: TaskID(source.task)) { piece in
         try await writer.write(.with { $0.archive = Data(piece) })
       }
     case .copyTo(let destination):
-      try await started(writer)
-      let pieces = Self.archive(try await Self.first(inputs))
-      let archive: ArchiveSource = { write in for try await piece in pieces { try await write(piece) } }
+      let archive = try await Self.source(inputs)
       try await operations.copy(archive, to: CopyDestination(wire: destination), in: TaskID(destination.task))
     case .listProcesses(let request):
-      try await started(writer)
       let task = TaskID(request.task)
       let processes = try await operations.processes(of: task).map { $0.wire(in: task) }
       try await writer.write(.with { $0.processes.processes = processes })
     case .signal(let request):
-      try await started(writer)
       try await operations.send(signal: request.signal, to: TaskID(request.task))
     case .probeRepository(let access):
-      try await started(writer)
       try await backups().probeRepository(BackupAccess(wire: access))
     case .runBackup(let plan):
       let steps = try await backups().runBackup(try BackupPlan(wire: plan))
       try await started(writer)
       for try await step in steps { try await writer.write(.with { $0.backupProgress = step.wire(at: "") }) }
     case .listBackupRecords:
-      try await started(writer)
       let records = try await backups().backupRecords()
       for record in records { try await writer.write(.with { $0.backupRecord = record.wire }) }
     case .listReplicas:
-      try await started(writer)
       let statuses = try await replicas().listReplicas()
       for status in statuses { try await writer.write(.with { $0.replicaStatus = status.wire }) }
     case .syncReplica(let sync):
-      try await started(writer)
       try await replicas().syncReplica(ReplicaSync(wire: sync), report: Self.progress(to: writer))
     case .promoteReplica(let promotion):
-      try await started(writer)
       let replica = try await replicas().promoteReplica(ReplicaPromotion(wire: promotion))
       try await writer.write(.with { $0.promoted = replica.wire })
     case .listImages:
-      try await started(writer)
       try await write(try await operations.listImages(), writer)
     case .loadImages:
-      try await started(writer)
       try await write(try await operations.loadImages(Self.archive(try await Self.first(inputs))), writer)
     case .pullImage(let pull):
       let progress = try await operations.pullImage(pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
@@ -115,7 +108,6 @@ struct OperationServer: Sendable {
       try await started(writer)
       for try await piece in archive { try await writer.write(.with { $0.archive = Data(piece) }) }
     case .pruneImages:
-      try await started(writer)
       let (references, freed) = try await operations.pruneImages()
       try await writer.write(
         .with {
@@ -123,14 +115,11 @@ struct OperationServer: Sendable {
           $0.pruned.freedBytes = freed
         })
     case .listPeers:
-      try await started(writer)
       for peer in try await operations.listPeers() { try await writer.write(.with { $0.peer = peer.wire(on: node) }) }
     case .probePorts(let probes):
-      try await started(writer)
       let unreached = try await operations.probePorts([PortProbe](wire: probes))
       try await writer.write(.with { $0.unreached = unreached.wire })
     case .probeAddress(let ip):
-      try await started(writer)
       let probe = try await operations.probeAddress(IPv4Address(rawValue: ip))
       try await writer.write(.with { $0.addressProbe = probe.wire })
     case .getGrantorStatus(let group):
@@ -139,68 +128,48 @@ struct OperationServer: Sendable {
       let status = try await leases.grantorStatus(ofGroup: group)
       try await writer.write(.with { $0.grantorStatus = status.wire })
     case .listUsage:
-      try await started(writer)
       let usage = try await operations.usage()
       try await writer.write(.with { $0.usage.usage = usage.map { $0.wire(on: node) } })
     case .listVolumes(let volume):
-      try await started(writer)
       for copy in try await operations.listVolumes(volume.dataID.isEmpty ? nil : volume.dataID, withSizes: volume.sizes) {
         try await writer.write(.with { $0.volume = copy.wire })
       }
     case .exportVolume(let volume):
-      try await started(writer)
       let consistency = try await operations.exportVolume(volume.dataID, exclusive: volume.exclusive) { piece in
         try await writer.write(.with { $0.archive = Data(piece) })
       }
       try await writer.write(.with { $0.exported = consistency.wire })
     case .importVolume(let volume):
-      try await started(writer)
-      let archive = Self.archive(try await Self.first(inputs))
-      let notes = try await operations.importVolume(VolumeImport(wire: volume)) { write in
-        for try await piece in archive { try await write(piece) }
-      }
+      let notes = try await operations.importVolume(VolumeImport(wire: volume), from: Self.source(inputs))
       for note in notes { try await writer.write(.with { $0.note = note }) }
     case .syncFiles(let sync):
-      try await started(writer)
-      let contents = Self.archive(try await Self.first(inputs))
-      let report = try await operations.syncFiles(try FileSync(wire: sync)) { write in
-        for try await piece in contents { try await write(piece) }
-      }
+      let contents = try await Self.source(inputs)
+      let report = try await operations.syncFiles(try FileSync(wire: sync), contents: contents)
       try await writer.write(.with { $0.synced = report.wire })
     case .getSyncBase(let volume):
-      try await started(writer)
       guard let base = try await operations.syncBase(of: volume.dataID) else { return }
       try await writer.write(.with { $0.syncBase = base.wire })
     case .setSyncBase(let sync):
-      try await started(writer)
       try await operations.setSyncBase(try FileTree(wire: sync.tree), of: sync.dataID)
     case .checksumVolume(let volume):
-      try await started(writer)
       let checksum = try await operations.checksum(ofVolume: volume.dataID)
       try await writer.write(.with { $0.checksum = checksum })
     case .deleteVolume(let volume):
-      try await started(writer)
       try await operations.deleteVolume(volume.dataID)
     case .trashVolume(let volume):
-      try await started(writer)
       try await operations.trashVolume(VolumeCopy(wire: volume.record))
     case .restoreVolume(let volume):
-      try await started(writer)
       try await operations.restoreVolume(volume.dataID)
     case .fetchSnapshot(let fetch):
-      try await started(writer)
       try await operations.fetchSnapshot(SnapshotFetch(wire: fetch), report: Self.progress(to: writer))
     case .switchPath(let request):
-      try await started(writer)
       let note = try await operations.switchPath(request.dataID, try PathSwitchStep(wire: request.step))
       try await writer.write(.with { $0.note = note })
     case .listTrash(let volume):
-      try await started(writer)
       for copy in try await operations.listTrash(withSizes: volume.sizes) {
         try await writer.write(.with { $0.volume = copy.wire })
       }
     case .surveyData(let survey):
-      try await started(writer)
       try await write(try await operations.surveyData(paths: survey.paths), writer)
     case nil:
       throw WarrenError(.unimplemented, "node \(node) cannot do what it was asked for; its version of Warren does not know it; upgrade Warren there")
@@ -260,6 +229,11 @@ struct OperationServer: Sendable {
       }
       return nil
     }
+  }
+
+  private static func source(_ inputs: AsyncStream<Inputs>) async throws -> ArchiveSource {
+    let pieces = archive(try await first(inputs))
+    return { write in for try await piece in pieces { try await write(piece) } }
   }
 
   private static func archive(_ inputs: Inputs) -> AsyncThrowingStream<[UInt8], any Error> {

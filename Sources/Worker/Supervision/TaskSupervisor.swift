@@ -40,7 +40,7 @@ package final class TaskSupervisor: Sendable {
     around = surroundings
     stopped = StoppedTaskAccess(surroundings)
     (events, mailbox) = AsyncStream.makeStream()
-    current = NIOLockedValueBox(TaskContainer(task: record.task, attempt: record.attempt).id)
+    current = NIOLockedValueBox(record.container.id)
   }
 
   /// What was known of the task before it was looked at.
@@ -108,7 +108,7 @@ package final class TaskSupervisor: Sendable {
               await self.create(container)
             }
             creation = work
-            group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
+            group.addTask { await work.waitForwardingCancellation() }
           case .cancelCreate: creation?.cancel()
           case .start(let isPublished): group.addTask { await self.start(container, isPublished: isPublished) }
           case .watch: group.addTask { await self.watch(container) }
@@ -121,7 +121,7 @@ package final class TaskSupervisor: Sendable {
               await self.publish(container, isPublished)
             }
             publication = work
-            group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
+            group.addTask { await work.waitForwardingCancellation() }
           case .stop:
             let before = publication
             group.addTask {
@@ -135,7 +135,7 @@ package final class TaskSupervisor: Sendable {
               await self.remove(container)
             }
             removal = work
-            group.addTask { await withTaskCancellationHandler(operation: { await work.value }, onCancel: { work.cancel() }) }
+            group.addTask { await work.waitForwardingCancellation() }
           case .fetch(let request):
             download?.cancel()
             download = request.map { request in Task { await self.fetch(request) } }
@@ -176,7 +176,7 @@ package final class TaskSupervisor: Sendable {
       request.inputs.networkOwner = owner
       send(.created(try await around.lifecycle.create(request)))
     } catch {
-      log(.warning, "task.create-failed", container, error)
+      warn("task.create-failed", container, error)
       send(failure(error))
     }
   }
@@ -221,7 +221,7 @@ package final class TaskSupervisor: Sendable {
       around.logger.info("task.started", metadata: metadata(container, ["pid": "\(pid)"]))
       send(.started(pid: pid))
     } catch {
-      log(.warning, "task.start-failed", container, error)
+      warn("task.start-failed", container, error)
       send(failure(error))
     }
   }
@@ -249,7 +249,7 @@ package final class TaskSupervisor: Sendable {
       send(.exited(exit))
     } catch {
       if Task.isCancelled { return }
-      log(.warning, "task.lost", container, error)
+      warn("task.lost", container, error)
       send(.exited(ExitStatus(code: -1, cause: .other, reason: WarrenError.message(of: error), at: around.now())))
     }
   }
@@ -270,7 +270,7 @@ package final class TaskSupervisor: Sendable {
     var outcome: ProbeOutcome?
     do { outcome = try await around.runtime.probe(container, check, for: role) } catch {
       if Task.isCancelled { return }
-      log(.warning, "task.probe-failed", container, error)
+      warn("task.probe-failed", container, error)
     }
     if let failure = outcome, !failure.isSuccess {
       outcome?.lastLines = await around.runtime.lastLines(of: id)
@@ -286,7 +286,7 @@ package final class TaskSupervisor: Sendable {
         return send(.stopped(try await around.lifecycle.stop(container)))
       } catch {
         if Task.isCancelled { return }
-        log(.warning, "task.stop-failed", container, error)
+        warn("task.stop-failed", container, error)
         // Removing it would kill what is left, without its grace: not because the engine is away for a moment.
         guard around.runtime.isAbsence(error) else { return send(.stopped(nil)) }
         try? await around.clock.sleep(for: backoff.next())
@@ -334,8 +334,8 @@ package final class TaskSupervisor: Sendable {
     more.merging(["task": "\(id)", "name": "\(container.task.displayName)", "attempt": "\(container.attempt)"]) { own, _ in own }
   }
 
-  private func log(_ level: Logger.Level, _ event: Logger.Message, _ container: TaskContainer, _ error: any Error) {
-    around.logger.log(level: level, event, metadata: metadata(container, ["error": "\(error)"]))
+  private func warn(_ event: Logger.Message, _ container: TaskContainer, _ error: any Error) {
+    around.logger.warning(event, metadata: metadata(container, ["error": "\(error)"]))
   }
 }
 

@@ -73,6 +73,8 @@ package struct TaskMachine: Sendable {
   package enum Next: Sendable, Hashable, Codable {
     case restart(after: Duration, message: String)
     case end(TaskState, message: String)
+
+    static let shutdown = Next.end(.shutdown, message: "")
   }
 
   /// Between two attempts of which the first was interrupted; the restart policy has no say in it.
@@ -139,7 +141,7 @@ package struct TaskMachine: Sendable {
       return [.save] + unwantedIfSo(now: now)
     case (.progress(let message), .creating): return message == record.status.message ? [] : [report(.preparing, message, now)]
     case (.created(let made), .creating):
-      guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+      guard isWanted else { return remove(then: .shutdown) }
       if isInterrupted { return endInterruptedAttempt() }
       phase = .starting(address: made.address)
       record.startedIn = boot
@@ -162,11 +164,11 @@ package struct TaskMachine: Sendable {
     case (.warning(let text), _): return warn(text)
     case (.failed(let message), .creating), (.failed(let message), .starting): return couldNotStart(message, now: now)
     case (.rejected(let message), .creating):
-      return remove(then: isWanted ? .end(.rejected, message: message) : .end(.shutdown, message: ""))
+      return remove(then: isWanted ? .end(.rejected, message: message) : .shutdown)
     // Its process may have begun.
     case (.interrupted(let message), .starting) where record.task.run != nil: return couldNotStart(message, now: now)
     case (.interrupted(let message), .creating), (.interrupted(let message), .starting):
-      return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .end(.shutdown, message: ""))
+      return remove(then: isWanted ? .restart(after: Self.delayAfterInterruption, message: message) : .shutdown)
     case (.exited(let exit), .running(let since)):
       // Before the journal, which waits for the disk: whoever connects meanwhile would be refused, though others serve.
       let ports = record.task.spec.ports.isEmpty && record.task.address == nil ? [] : [Action.publish(false)]
@@ -176,12 +178,12 @@ package struct TaskMachine: Sendable {
     case (.stopped(let exit), .stopping):
       if isWanted { return wasUnwell(exit, now: now) }
       record.status.lastExit = exit ?? record.status.lastExit
-      return remove(then: .end(.shutdown, message: ""))
+      return remove(then: .shutdown)
     case (.removed(let lines), .removing):
       // A program that prints its usage and exits with 0 may be in a crash loop too.
       let isRestarted = if case .restart? = record.next { true } else { false }
       if isRestarted || record.status.lastExit?.code != 0 { record.status.lastExit?.lastLines = lines }
-      return proceed(record.next ?? .end(.shutdown, message: ""), now: now)
+      return proceed(record.next ?? .shutdown, now: now)
     case (.timer, .waiting): return create(now: now)
     case (.timer, .running(let since)): return timedOut(since: since, now: now)
     default: return []
@@ -220,7 +222,7 @@ package struct TaskMachine: Sendable {
     case .exited(let exit)?: return ended(exit, ranFor: exit.at - record.status.since, now: now)
     case .lost? where record.startedIn != nil, nil where record.startedIn != nil: return lost(now: now)
     case .created?, .lost?, nil:
-      guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+      guard isWanted else { return remove(then: .shutdown) }
       if found == nil, let waiting = resumeWaiting(now: now) { return waiting }
       // A task that was never here has nothing to remove.
       if found == nil, record.status.state <= .assigned { return [.save] + create(now: now) }
@@ -253,14 +255,14 @@ package struct TaskMachine: Sendable {
     guard !isWanted else { return followControl(now: now) }
     switch phase {
     case .waiting:
-      return proceed(.end(.shutdown, message: ""), now: now)
+      return proceed(.shutdown, now: now)
     case .creating: return [.cancelCreate]
     case .running:
       phase = .stopping
       return [report(.stopping, "", now), .stop]
     case .removing:
       guard case .restart? = record.next else { return [] }
-      record.next = .end(.shutdown, message: "")
+      record.next = .shutdown
       return [.save]
     case .ended: return filesRemoval
     case .new, .starting, .stopping: return []
@@ -278,14 +280,14 @@ package struct TaskMachine: Sendable {
   }
 
   private mutating func couldNotStart(_ message: String, now: Timestamp) -> [Action] {
-    guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+    guard isWanted else { return remove(then: .shutdown) }
     record.status.lastExit = ExitStatus(code: -1, cause: .couldNotStart, reason: "could not start: \(message)", at: now)
     return decide(.couldNotStart, ranFor: .zero, message: message, now: now)
   }
 
   private mutating func ended(_ exit: ExitStatus, ranFor: Duration, now: Timestamp) -> [Action] {
     record.status.lastExit = exit
-    guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+    guard isWanted else { return remove(then: .shutdown) }
     return decide(.exited(code: exit.code), ranFor: max(ranFor, .zero), message: exit.reason, now: now)
   }
 
@@ -295,7 +297,7 @@ package struct TaskMachine: Sendable {
     let reason = isMachines ? "lost when its machine went down" : "lost when its runtime went down"
     record.status.lastExit = ExitStatus(
       code: -1, cause: isMachines ? .lostWithMachine : .other, reason: reason, at: now)
-    guard isWanted else { return remove(then: .end(.shutdown, message: "")) }
+    guard isWanted else { return remove(then: .shutdown) }
     return decide(isMachines ? .lostWithItsMachine : .exited(code: -1), ranFor: .zero, message: reason, now: now)
   }
 
@@ -325,7 +327,7 @@ package struct TaskMachine: Sendable {
     record.next = nil
     switch next {
     case .restart(let delay, let message):
-      guard isWanted else { return proceed(.end(.shutdown, message: ""), now: now) }
+      guard isWanted else { return proceed(.shutdown, now: now) }
       phase = .waiting
       record.attempt += 1
       record.startedIn = nil

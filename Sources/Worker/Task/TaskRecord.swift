@@ -15,7 +15,8 @@ package struct TaskRecord: Sendable, Hashable {
   package var status: TaskStatus
 
   /// Of its present attempt.
-  package var containerID: String { TaskContainer(task: task, attempt: attempt).id }
+  var container: TaskContainer { TaskContainer(task: task, attempt: attempt) }
+  package var containerID: String { container.id }
 
   /// A task that was just assigned. What an earlier life of this worker reported about it is continued, never taken back.
   package init(assigned task: ClusterTask) {

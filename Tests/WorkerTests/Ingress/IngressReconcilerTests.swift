@@ -37,8 +37,8 @@ import Testing
     let root = "/tmp/ingress-\(UUID())"
     try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: root) }
-    try await Journal(path: "\(root)/db").save(ingress: Changes(updated: [.certificate(certificate)]))
-    #expect(try await Journal(path: "\(root)/db").ingressRecords().records == [.certificate(certificate)])
+    try await Journal(path: "\(root)/db").ingress.write(Changes(updated: [.certificate(certificate)]))
+    #expect(try await Journal(path: "\(root)/db").ingress.read().records == [.certificate(certificate)])
     #expect(try Data(contentsOf: URL(filePath: "\(root)/db")).range(of: Data(certificate.key.utf8)) == nil)
   }
 }

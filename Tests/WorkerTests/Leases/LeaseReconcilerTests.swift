@@ -101,7 +101,7 @@ struct LeaseReconcilerTests {
       state.standbys.updated = [LeaseFixture.plan(.auto) { $0.promotion = .init(operation: "o") }]
       await grantor.take(state)
       #expect(await grantor.grantorStatus(ofGroup: "g").revokedFor == nil)
-      try await journal.save(standbyPlans: state.standbys)
+      try await journal.standbyPlans.write(state.standbys)
       let status = await grantor.grantorStatus(ofGroup: "g")
       #expect(status.revokedFor == "o" && status.remaining == .seconds(13))
     }

@@ -1,0 +1,8 @@
+/// Wakes the one reader of `stream`. Signals that arrive while it is busy count as one.
+struct ChangeSignal: Sendable {
+  private let ends = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+  var stream: AsyncStream<Void> { ends.stream }
+
+  func send() { ends.continuation.yield() }
+}

@@ -1,0 +1,5 @@
+extension Task<Void, Never> {
+  func waitForwardingCancellation() async {
+    await withTaskCancellationHandler(operation: { await value }, onCancel: { cancel() })
+  }
+}
