@@ -11,6 +11,7 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
     "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT",
     "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
   ]
+  private static let aliases = ["CLD": "CHLD", "IOT": "ABRT", "POLL": "IO"]
   private static let firstRealTime: Int32 = 34
   private static let lastRealTime: Int32 = 64
 
@@ -23,7 +24,7 @@ package struct Signal: Hashable, Sendable, CustomStringConvertible {
     let name = upper.hasPrefix("SIG") ? String(upper.dropFirst(3)) : upper
     if let number = Int32(name), (1...Self.lastRealTime).contains(number) {
       self.number = number
-    } else if let index = Self.names.firstIndex(of: name) {
+    } else if let index = Self.names.firstIndex(of: Self.aliases[name] ?? name) {
       number = Int32(index + 1)
     } else if let number = Self.realTime(name) {
       self.number = number
