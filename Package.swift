@@ -332,7 +332,7 @@ let package = Package(
       [
         "ClusterModel", "Containerd", "OCI", "Raft", "RaftTransport", "Worker", .asn1, .crypto, .logging,
         .nioConcurrency, .nioSSL,
-        .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509,
+        .grpc, .grpcTransport, .protobuf, .subprocess, .systemPackage, .x509, "WarrenAPI", "WarrenProto",
       ]),
 
     tests("ChildProcessTests", ["ChildProcess", "ClusterModel"]),

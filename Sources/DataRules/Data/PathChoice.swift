@@ -32,15 +32,16 @@ package struct PathChoice: Error, CustomStringConvertible {
   {
     let existing = transaction.view.service(named: service)
     for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {
-      guard let old = other.nodeID, other.hasUser(service, slot: slot == 0 ? nil : slot) else { continue }
-      guard other.kind == .absolutePath,
-        !transaction.view.tasks(using: [other]).contains(where: { $0.serviceID == existing?.id })
-      else {
+      // A claim of all slots becomes that of the first when the service spreads.
+      let slots: [Int?] = slot == 0 ? [nil] : slot == 1 ? [0, 1] : [slot]
+      guard let old = other.nodeID, slots.contains(where: { other.hasUser(service, slot: $0) }) else { continue }
+      let writers = transaction.view.tasks(using: [other]).filter { $0.spec.writtenPaths.contains(path) }
+      guard other.kind == .absolutePath, !writers.contains(where: { $0.serviceID == existing?.id }) else {
         throw WarrenError(
           .failedPrecondition,
           "\(service) has \(other.placeText); nothing was changed; to give that up: warren volume release \(other.id)")
       }
-      other.removeUser(service, slot: slot == 0 ? nil : slot)
+      for number in slots { other.removeUser(service, slot: number) }
       try transaction.put(other)
       try PathClaims.unpin([service], from: old, in: &transaction)
     }

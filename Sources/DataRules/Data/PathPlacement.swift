@@ -27,7 +27,7 @@ struct PathPlacement {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
     var findings: [Finding] = []
     for service in services { findings += try followRemovedNodes(of: service, in: &transaction) }
-    for service in services { try placeBindVolumes(of: service, in: &transaction) }
+    for service in services { findings += try placeBindVolumes(of: service, in: &transaction) }
     let users = services.filter { $0.spec.task.container.mounts.contains { $0.dataPath != nil } }
     for service in users { findings += try reviewClaims(of: service, in: &transaction) }
     let view = transaction.view
@@ -51,13 +51,24 @@ struct PathPlacement {
   }
 
   /// A volume with `o=bind` goes to the node that has its directory.
-  private func placeBindVolumes(of service: ClusterService, in transaction: inout StoreTransaction) throws {
+  private func placeBindVolumes(
+    of service: ClusterService, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    var findings: [Finding] = []
     for mount in service.spec.task.namedVolumes {
       guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
         let path = volume.hostPath
       else { continue }
       // If the slot's other data is on a node without the directory, this makes the conflict show.
       let home = MountResolver(transaction.view).home(of: service, slot: 1).node
+      defer {
+        if let node = volume.nodeID ?? home, transaction.view.cluster?.restoration != nil {
+          let others = survey.nodes(where: path, is: .hasContent).filter { $0 != node }
+          findings += others.prefix(5).map {
+            ClusterVolume(id: "", path: path, on: $0).leftBehind(by: service.spec.name)
+          }
+        }
+      }
       if home != nil, survey.state(of: path, on: home) != .missing { continue }
       let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
       let filled = survey.nodes(where: path, is: .hasContent)
@@ -78,6 +89,7 @@ struct PathPlacement {
       }
       try transaction.put(volume)
     }
+    return findings
   }
 
   /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.

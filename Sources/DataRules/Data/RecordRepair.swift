@@ -41,7 +41,8 @@ struct RecordRepair {
       record.name = found.copy.name
       return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")
     }
-    return strays
+    let later = "a node that joined after the restored backup is asked for its data only when it connects"
+    return strays + [Finding(.dataMissing, ObjectName(.volume, ""), text: later)]
       + survey.silent.sorted().map { node in
         let text = "node \(node) could not be asked for data that is newer than the restored backup"
         return Finding(.dataMissing, ObjectName(.volume, ""), on: node, text: text)

@@ -7,6 +7,7 @@ import Listeners
 import SwiftProtobuf
 import Testing
 import WarrenAPI
+import WarrenProto
 
 @testable import ManagerAPI
 
@@ -72,6 +73,15 @@ import WarrenAPI
       let context = try await WarrenClient.connected(to: fixture.socketPath) { client in
         let answer = try await client.call { try await $0.issueAdminCertificate(.with { $0.certificateRequest = Data(request) }) }
         #expect(answer.addresses == ["m1:8080"])
+        for seconds: Int64 in [0, 59, 11 * 365 * 86_400] {
+          let unfit = Warren_V1_IssueAdminCertificateRequest.with {
+            $0.certificateRequest = Data(request)
+            $0.validity.seconds = seconds
+          }
+          await #expect(throws: WarrenError.self) {
+            try await client.call { try await $0.issueAdminCertificate(unfit) }
+          }
+        }
         return try AdminContext(addresses: [fixture.address], credentials: NodeCredentials(answer.issued, key: key))
       }
       let imported = try await AdminContext.imported(try context.file(), now: fixture.clock.now)

@@ -107,7 +107,9 @@ extension DataCluster {
 
   @discardableResult
   func delete(stack: String, withVolumes: Bool = false, now isFinal: Bool = false) throws -> OperationID {
-    let id = try update { try $0.startDeletion(ofStack: stack, withVolumes: withVolumes, skipsTrash: isFinal) }
+    let id = try update {
+      try StackOperations.startDeletion(of: stack, volumes: !withVolumes ? nil : isFinal ? .delete : .trash, in: &$0)
+    }
     if withVolumes { judge.noteDeletionOfVolumes(ofStack: stack, isFinal: isFinal) }
     try dropClaims(of: view.services(ofStack: stack).map(\.spec.name))
     for var volume in view.volumes where bug == .deletesCopies && withVolumes && !volume.isPath {

@@ -26,7 +26,9 @@ extension DataCluster {
   @discardableResult
   func prune(all: Bool) throws -> [String] {
     let keepers = bug == .prunesByUsers ? view.volumeUsers() : VolumeUsage.volumeKeepers(in: view)
-    let unused = records.filter { keepers[$0.id] == nil && !$0.isPath && $0.origin == nil && (all || $0.owner != nil) }
+    let unused = records.filter {
+      keepers[$0.id] == nil && ($0.kind == .anonymous || all && [.named, .mount].contains($0.kind))
+    }
     judge.notePrune(all: all, view)
     var deleted: [String] = []
     for volume in unused where (try? removeRecord(volume)) != nil {
@@ -79,13 +81,14 @@ extension DataCluster {
   @discardableResult
   func release(_ volume: ClusterVolume) throws -> [Finding] {
     guard let node = volume.nodeID else { throw WarrenError(.failedPrecondition, "it is on no node") }
+    try StandbyGuards.requireNoStandby(toRelease: volume, in: view)
     let plan = DataPlan(survey: ask(volume.isPath ? [volume.path] : nil), now: now)
     return try change(volume.isPath ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
       let before = view
       let findings = try update {
         try volume.isPath ? plan.release(volume, in: &$0) : VolumeRecords.release(volume, now: now, in: &$0)
       }
-      let directory = volume.hostPath ?? ModelDisk.directory(of: volume.dataID)
+      let directory = volume.directory
       if volume.options.isEmpty { try judge.checkRelease(of: directory, on: node, before, findings) }
       judge.noteGivenUp(volume.name, at: directory, on: node)
       return findings
@@ -140,9 +143,9 @@ extension DataCluster {
     try judge.checkImport(into: name, at: ModelDisk.directory(of: volume.dataID), on: target, replaces: replaces)
   }
 
-  private static let unreachable = WarrenError(.failedPrecondition, "a node cannot be reached")
+  static let unreachable = WarrenError(.failedPrecondition, "a node cannot be reached")
 
-  private func store(_ volume: ClusterVolume, as dataID: String, on machine: ModelMachine) {
+  func store(_ volume: ClusterVolume, as dataID: String, on machine: ModelMachine) {
     machine.disk.update(dataID) { copy in
       copy = VolumeCopy(volume)
       copy.dataID = dataID
@@ -150,7 +153,7 @@ extension DataCluster {
   }
 
   /// - Returns: the volumes as they are once no task uses them.
-  private func lock(_ volumes: [ClusterVolume]) throws -> [ClusterVolume] {
+  func lock(_ volumes: [ClusterVolume]) throws -> [ClusterVolume] {
     let prefix = (newID() as VolumeID).rawValue
     try update { try VolumeLocks.lock(volumes, action: "copied", prefix: prefix, term: 1, now: now, in: &$0) }
     for _ in 0..<10 where !view.tasks(using: volumes).isEmpty || machines.contains(where: \.isStopping) { try tick() }

@@ -25,6 +25,7 @@ final class DataCluster {
   let bug: SeededDataBug?
   let sealer = SecretSealer { [keys = SealingKeyring()] in keys }
   var backups: [Backup] = []
+  var snapshots: [BackupSnapshot] = []
   /// What has happened, for people.
   var trace: [String] = []
   /// Each start of a container, with its node and its markers.
@@ -105,6 +106,7 @@ final class DataCluster {
       if !reports.isEmpty { try update { _ = try StatusReport.apply(reports, to: &$0, now: now) } }
       try reconcile()
       try disposeOfVolumes()
+      try copyStandbys()
     } catch let error as WarrenError {
       throw DataViolation(.progress, "a loop of the leader fails: \(error)")
     }
@@ -137,10 +139,13 @@ final class DataCluster {
   /// As `OperationRunner` does for stacks.
   private func runOperations() throws {
     for operation in view.operations.filter({ !$0.isFinished }).sorted(by: { $0.meta.version < $1.meta.version }) {
+      guard [.deleteStack, .pruneStack].contains(operation.kind) else { continue }
       let cleanup = StackCleanup(id: operation.id, isConnected: { self.reach($0) != nil }, now: { self.now })
       guard try update({ try cleanup.advance(in: &$0) }) == .done else { continue }
       for location in view.operation(operation.id)?.garbage ?? [] { dispose(of: location) }
-      try update { _ = try $0.finish(operation.id, error: nil) }
+      try update {
+        _ = try Operations.finish(operation.id, error: nil, in: &$0) { try StackOperations.endDeletion($0, in: &$1) }
+      }
     }
   }
 
@@ -181,6 +186,17 @@ final class DataCluster {
     var node = PlanFixture.node(machine.id)
     node.labels["machine"] = "\(machine.number)"
     try update { try $0.put(NodeRegistration.arrived(node, stored: $0.view.node(node.id))) }
+    try update { try AddressRules.admitNodesToNetwork(in: &$0) }
+  }
+
+  /// Drains the node until nothing happens any more, and activates it again.
+  func drain(_ number: Int) throws {
+    for availability in [ClusterNode.Availability.drain, .active] {
+      guard var node = view.node(machine(number).id) else { return }
+      node.availability = availability
+      try update { try $0.put(node) }
+      for _ in 0..<8 where availability == .drain { try tick() }
+    }
   }
 
   /// Its containers run on.

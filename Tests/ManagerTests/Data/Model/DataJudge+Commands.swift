@@ -175,7 +175,9 @@ extension DataJudge {
   /// Lets the name have other data from now on. Of a node that does not answer, a finding can name only the node.
   private func release(_ name: DataName, ifSaidIn findings: [Finding]) {
     guard let place = place(of: name) else { return }
-    let namesNode = findings.contains { $0.kind == .dataMissing && place.machine.names.contains($0.node ?? "") }
+    let namesNode = findings.contains {
+      $0.kind == .dataMissing && $0.node.map(place.machine.names.contains) ?? (place.machine.names.count > 1)
+    }
     if mentions(findings, [.dataLeftBehind], place) || namesNode && !place.machine.isConnected {
       account.entries[name] = nil
     }
@@ -289,6 +291,27 @@ extension DataJudge {
     account.entries[.volume(volume)] = DataAccount.Entry(marker: marker)
   }
 
+  /// A failover or a restore has copied a directory. Its names have to get the copy from now on.
+  func checkReplacement(
+    of directory: String, on node: NodeID?, by copy: String, on target: ModelMachine, _ findings: [Finding]
+  ) throws {
+    hasReturnedData = true
+    for old in markers(in: directory, on: node).sorted() {
+      guard let place = place(of: old), place.machine !== target || directory != copy else { continue }
+      let isSaid = findings.contains { [.kept, .dataLeftBehind].contains($0.kind) && $0.node == node }
+      let wasStranded = stranded.contains(where: place.isNamed)
+      guard isSaid || wasStranded || place.copy?.deletedAt != nil else {
+        throw DataViolation(.said, "#\(old) is replaced, and the command does not say where it stays")
+      }
+      if place.copy?.deletedAt != nil { account.permits[old] = .trash }
+      let new = write(copy + place.directory.dropFirst(directory.count), on: target)
+      names[new] = names[old]
+      for (name, entry) in account.entries where entry.marker == old {
+        account.entries[name] = DataAccount.Entry(marker: new, isConfirmed: false, wasOutOfReach: true)
+      }
+    }
+  }
+
   // MARK: Machines and backups
 
   func noteOutage(of machine: ModelMachine) {
@@ -323,7 +346,9 @@ extension DataJudge {
       let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
       account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
       let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
-      let wasShared = name.kind == .path && name != ofStack && entries[ofStack]?.marker == entry.marker
+      let wasShared =
+        name.kind == .path && name != ofStack
+        && entries.contains { $0.key != name && $0.value.marker == entry.marker }
       let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
       if isUndone || isUntold || isUnplaced { release(name, ifSaidIn: findings) }
     }

@@ -53,7 +53,7 @@ struct DataOperator {
     let stack = pick(["shop", "shop", "blog"])
     let choice = number(0...999)
     let machine = number(1...Self.machines)
-    switch number(0...99) {
+    switch number(0...115) {
     case 0..<22:
       edit(file)
       deploy(file)
@@ -79,6 +79,11 @@ struct DataOperator {
     case 84..<85: steps.append(.rejoin(machine))
     case 85..<92: steps.append(.heal)
     case 92..<96: steps.append(.backUp)
+    case 96..<100: steps.append(.addStandby(pick: choice))
+    case 100..<104: steps.append(.failOver(pick: choice, losesNode: chance(50)))
+    case 104..<107: steps.append(.backUpVolumes)
+    case 107..<110: steps.append(.restoreVolume(pick: choice))
+    case 110..<112: steps.append(.drain(machine))
     default: steps.append(.restore(pick: choice))
     }
   }

@@ -21,6 +21,11 @@ enum DataStep: Hashable {
   case release(pick: Int)
   case move(pick: Int, to: Int)
   case importVolume(String, on: Int, replaces: Bool, now: Bool)
+  case addStandby(pick: Int)
+  case failOver(pick: Int, losesNode: Bool)
+  case backUpVolumes
+  case restoreVolume(pick: Int)
+  case drain(Int)
   case cutOff(Int)
   case reboot(Int, without: String?)
   case rejoin(Int)
@@ -32,7 +37,7 @@ enum DataStep: Hashable {
   /// Nil for as long as something happens.
   case wait(seconds: Int?)
 
-  static let kinds = 23
+  static let kinds = 28
 
   /// `deploy`.
   var kind: String { Mirror(reflecting: self).children.first?.label ?? "\(self)" }
@@ -76,6 +81,14 @@ enum DataStep: Hashable {
       try cluster.move(record(pick) { !$0.isPath && !Self.isOfGlobalService($0.name) }, to: machine)
     case .importVolume(let name, let machine, let replaces, let now):
       try cluster.importVolume(name, on: machine, replaces: replaces, now: now)
+    case .addStandby(let pick): try cluster.addStandby(to: record(pick) { !Self.isOfGlobalService($0.name) })
+    case .failOver(let pick, let losesNode):
+      let volume = try record(pick) { $0.standby != nil }
+      if losesNode, let machine = cluster.reach(volume.nodeID) { try cluster.cutOff(machine.number) }
+      try cluster.failOver(volume)
+    case .backUpVolumes: cluster.backUpVolumes()
+    case .restoreVolume(let pick): try cluster.restore(volume: record(pick) { $0.hasData && !$0.isRetired })
+    case .drain(let machine): try cluster.drain(machine)
     case .cutOff(let machine): try cluster.cutOff(machine)
     case .reboot(let machine, let point):
       cluster.reboot(machine, without: point)

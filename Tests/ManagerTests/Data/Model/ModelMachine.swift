@@ -28,6 +28,7 @@ final class ModelMachine {
   var names: [NodeID]
   var isConnected = true
   var disk = ModelDisk()
+  var replicas: [StandbyGroupID: Replica] = [:]
   var containers: [Container] = []
   private let bug: SeededDataBug?
 

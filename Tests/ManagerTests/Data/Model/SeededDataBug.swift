@@ -10,6 +10,8 @@ enum SeededDataBug: CaseIterable {
   case prunesByUsers
   /// `stack delete --volumes` takes the copy of a relative path for a volume.
   case deletesCopies
+  /// After a failover or a restore, the record still names the old directory.
+  case keepsOldRecord
   case skipsTrash
   case hidesLeftBehind
   case hidesSharing
