@@ -1,7 +1,7 @@
 # The front door. `make help` lists what there is.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference clean deps
+.PHONY: help demo demo-down cluster cluster-down test test-all soak build fmt lint check proto bench sim rollouts leases faults coverage install package reference size clean deps
 
 PREFIX ?= /usr/local
 SWIFT ?= scripts/swift.sh
@@ -81,6 +81,9 @@ package: build ## a .deb and a tarball with their checksums, in dist/
 reference: ## regenerate docs/reference/cli.md
 	$(SWIFT) build --product warren
 	@scripts/manual.py "$$($(SWIFT) build --show-bin-path)/warren" --markdown >docs/reference/cli.md
+
+size: ## hand-written lines and bytes by target; AT=COMMIT for those of a commit
+	@scripts/size.sh $(AT)
 
 install: ## build if needed, and install the binary, completions, man page and systemd unit (PREFIX=/usr/local)
 	@scripts/install.sh "$(PREFIX)" "$(DESTDIR)"
