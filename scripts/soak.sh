@@ -19,7 +19,7 @@ for part in "${parts[@]}"; do
   case $part in
     data)
       need_tests
-      step data-model env WARREN_DATA_SEEDS=1-2000 "$products/warrenPackageTests.xctest" \
+      step data-model env WARREN_DATA_SEEDS="$seed-$((seed + 1999))" "$products/warrenPackageTests.xctest" \
         --testing-library swift-testing --filter DataModelTests
       ;;
     chaos)

@@ -74,9 +74,12 @@ package struct MountResolver {
   func home(of service: ClusterService, slot: Int) -> VolumeHome {
     guard slot > 0 else { return .anywhere }
     let task = service.spec.task
+    let guarded = mounts.anonymousVolumes(of: service).filter {
+      $0.standby != nil && $0.owner.map { $0.slot == slot && !task.container.covers($0.target) } == true
+    }
     let volumes = task.namedVolumes.flatMap { mounts.records(of: $0, slot: slot, service) }
     let anchors = mounts.paths.anchors(of: service.spec.name, slot: slot, task)
-    return VolumeHome(of: task, volumes: volumes, paths: anchors, pin: service.pins[slot])
+    return VolumeHome(of: task, volumes: volumes + guarded, paths: anchors, pin: service.pins[slot])
   }
 
   /// Whether its next task may have an anonymous volume there. Only a task tells which `VOLUME`s an image has.

@@ -32,6 +32,7 @@ enum PathClaims {
     }
     var moved = record
     moved.nodeID = node
+    if moved.hold == .lost { moved.hold = nil }
     // Another service may have mounted the path under the node's new name already.
     if var twin = PathRecords(transaction.view.volumes)[record.path].first(where: {
       $0.nodeID == node && $0.name == record.name

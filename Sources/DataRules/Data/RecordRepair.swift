@@ -36,7 +36,16 @@ struct RecordRepair {
   }
 
   private func unknownData(in view: StoreView) -> [Finding] {
-    let strays = survey.strays(in: view) { _ in true }.map { found in
+    let paths = PathRecords(view.volumes)
+    let strays = survey.copies { _ in true }.compactMap { found -> Finding? in
+      if let known = view.volumes.first(where: { $0.dataID == found.copy.dataID && $0.nodeID == found.node }) {
+        // A node does not note which service has mounted a path.
+        guard known.isRetired || paths[known.path].count > 1 && found.usedAt > known.usedAt ?? .epoch else {
+          return nil
+        }
+        return known.finding(
+          .dataLeftBehind, "the restored backup does not say which service last had \(known.placeText)")
+      }
       var record = ClusterVolume(id: "", path: found.copy.path, on: found.node)
       record.name = found.copy.name
       return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")

@@ -66,6 +66,7 @@ package enum VolumeRecords {
       volume.origin = copy.origin
     }
     try volume.validate()
+    try requireNoStackDeletion(of: volume, in: transaction.view)
     volume.owner?.isSuperseded = false
     volume.owner?.isRenewed = false
     volume.disposal = nil
@@ -166,6 +167,16 @@ package enum VolumeRecords {
         lost[$0.slot] != nil && $0.isPlaced && !$0.status.state.isTerminal
       }, now: now,
       in: &transaction)
+  }
+
+  static func requireNoStackDeletion(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
+    for operation in view.operations where !operation.isFinished {
+      guard case .deleteStack(_, .some, _) = operation.work,
+        volume.labels[ServiceSpec.stackLabel] == operation.subject || volume.name.hasPrefix("\(operation.subject)_")
+      else { continue }
+      throw WarrenError(
+        .failedPrecondition, "the \(operation.title) would delete volume \(volume.name) again; wait until it ends")
+    }
   }
 }
 

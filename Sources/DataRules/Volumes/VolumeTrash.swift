@@ -94,6 +94,7 @@ extension VolumeUndeleter {
       }
     }
     try record.validate()
+    try VolumeRecords.requireNoStackDeletion(of: record, in: transaction.view)
     let named = transaction.view.volume(named: record.name)
     let rivals = transaction.view.volumes.filter { other in
       guard let owner = record.owner, other.id != named?.id, other.owner?.isCurrent == true else { return false }

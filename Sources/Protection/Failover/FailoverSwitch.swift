@@ -69,6 +69,10 @@ struct FailoverSwitch {
       guard var service = transaction.view.service(user.service.id), service.pins[user.slot] == group.primary else {
         continue
       }
+      // An absolute path stays behind, and goes on holding its writer.
+      if user.uses.contains(where: { $0.writes && transaction.view.outermost($0.record).kind == .absolutePath }) {
+        continue
+      }
       service.pins[user.slot] = target
       try transaction.put(service)
     }
@@ -89,7 +93,7 @@ struct FailoverSwitch {
     let text =
       "\(record.origin?.path ?? data.old.path) is now \(data.isFile ? "in " : "")a directory of Warren's, "
       + "the \(record.placeText); \(data.old.placeText) stays there, and is no longer used"
-    return [moved, record.finding(.dataLeftBehind, text)]
+    return [moved, data.old.finding(.dataLeftBehind, text)]
   }
 
   /// The record has no owner, label or user, so no deploy, prune or deletion of a stack finds it.

@@ -11,6 +11,7 @@ import Testing
   init() throws { cluster = try DataCluster() }
 
   @Test func aConstraintThatExcludesABindVolumeIsWarnedOf() throws {
+    try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let db = DataService("db", .bindVolume("device"))
     try cluster.up(DataFile(db), from: .on(1))
     #expect(try cluster.up(DataFile(db, machine: 2)).text(.dataMissing).contains("which its constraints exclude"))
@@ -41,13 +42,16 @@ import Testing
     #expect(findings.text(.dataLeftBehind).contains("/srv/db on node n1 is left behind"))
   }
 
-  @Test func replicasThatARestoredStoreHasForgottenAreWarnedOf() throws {
+  @Test func replicasThatARestoredStoreHasForgottenAreChosenByTheOperator() throws {
     let file = DataFile(DataService("db", .path("/srv/db"), replicas: 2), stack: nil)
     cluster.backUp()
     try cluster.up(file, from: .on(2))
+    let data = cluster.data(of: "db")
     try cluster.restore()
-    let findings = try cluster.up(file, from: .on(1))
-    #expect(findings.text(.dataLeftBehind).contains("has files in that path too"))
+    #expect(try cluster.refusal { try cluster.up(file, from: .on(1)) }.contains("NODE:/srv/db --service db.1"))
+    try cluster.choose(PathChoice(path: "/srv/db", user: "db.1"), on: 2)
+    try cluster.up(file, from: .on(1))
+    #expect(cluster.data(of: "db") == data)
   }
 
   @Test func theSlotsOfARenamedServiceKeepTheirDirectories() throws {
@@ -126,9 +130,15 @@ import Testing
     #expect(try cluster.volume("n1:/mnt/db").hasData)
   }
 
-  @Test func aDeviceThatHasFilesOnSeveralNodesIsWarnedOf() throws {
-    let findings = try cluster.up(DataFile(DataService("db", .bindVolume("device"))), from: .on(2))
-    #expect(findings.text(.dataLeftBehind).contains("on node n2, but node n1 has files in /opt/device too"))
+  @Test(arguments: [DataMount.bindVolume("device"), .path(DataMount.device)])
+  func aDirectoryWithFilesOnSeveralNodesIsRefusedUntilOneIsChosen(_ mount: DataMount) throws {
+    let file = DataFile(DataService("db", mount))
+    let refusal = try cluster.refusal { try cluster.up(file, from: .on(1)) }
+    #expect(refusal.contains("node n1 (") && refusal.contains("node n2 ("))
+    #expect(cluster.view.services.isEmpty && cluster.view.volumes.isEmpty)
+    try cluster.choose(PathChoice(path: DataMount.device, user: "shop_db"), on: 2)
+    try cluster.up(file, from: .on(1))
+    #expect(cluster.nodes(of: "shop_db") == ["n2"])
   }
 
   @Test func useLocalSaysWhatItLeavesBehindThoughNoServiceHasThat() throws {

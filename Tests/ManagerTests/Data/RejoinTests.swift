@@ -1,4 +1,5 @@
 import ClusterModel
+import DataRules
 import Testing
 
 @testable import ClusterStore
@@ -21,6 +22,7 @@ import Testing
   }
 
   @Test func aBindVolumeFollowsItsMachineTogetherWithAnotherVolume() throws {
+    try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     let file = DataFile(DataService("db", .bindVolume("device"), .volume("files")))
     try cluster.up(file)
     try cluster.rejoin(1)

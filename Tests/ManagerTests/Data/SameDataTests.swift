@@ -1,4 +1,5 @@
 import ClusterModel
+import DataRules
 import Testing
 import WarrenAPI
 import WarrenProto
@@ -92,6 +93,7 @@ import WarrenProto
   }
 
   @Test func aGlobalServiceGetsTheDeviceOfItsBindVolumeOnEveryNode() throws {
+    try cluster.choose(.init(path: DataMount.device, user: "shop_db"), on: 1)
     try cluster.up(DataFile(DataService("agent", .bindVolume("device"), replicas: nil)))
     #expect(cluster.data(of: "shop_agent") == cluster.machines.map { $0.disk.markers[DataMount.device] })
   }

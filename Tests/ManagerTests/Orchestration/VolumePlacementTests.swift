@@ -117,6 +117,18 @@ import Testing
     #expect(view.volume(first.id)?.owner?.isSuperseded == true)
   }
 
+  @Test mutating func anAnonymousVolumeKeepsItsSlotOnADrainingNode() throws {
+    try add("db")
+    try settle(imageVolumes: ["/data"])
+    let first = wanted("db").map(\.id)
+    try change("n1") { $0.availability = .drain }
+    try settle(imageVolumes: ["/data"])
+    #expect(wanted("db").map(\.id) == first)
+    try update("db")
+    try settle(imageVolumes: ["/data"])
+    #expect(wanted("db").map(\.nodeID) == ["n1"] && view.volumes.count == 1)
+  }
+
   @Test mutating func anAnonymousVolumeBelowAnotherMountSurvivesAnUpdate() throws {
     try add("web", "code") { $0.task.container.mounts.append(Mount(kind: .volume, target: "/m0/node_modules")) }
     try settle(imageVolumes: ["/m0/node_modules"])

@@ -169,7 +169,10 @@ final class DataCluster {
   /// As `DataUpkeep` does after a restore, and whenever a node returns.
   @discardableResult
   func verify() throws -> [Finding] {
-    guard let cluster = view.cluster, cluster.verifiesData || cluster.restoration != nil else { return [] }
+    let hasLostData = view.volumes.contains { $0.hold == .lost }
+    guard let cluster = view.cluster, hasLostData || cluster.verifiesData || cluster.restoration != nil else {
+      return []
+    }
     var findings: [Finding] = []
     let repair = RecordRepair(survey: survey([]), now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in DataUpkeep.subjectsOfRepair(in: view) where bug != .skipsVerification {
@@ -185,8 +188,9 @@ final class DataCluster {
   private func register(_ machine: ModelMachine) throws {
     var node = PlanFixture.node(machine.id)
     node.labels["machine"] = "\(machine.number)"
-    try update { try $0.put(NodeRegistration.arrived(node, stored: $0.view.node(node.id))) }
-    try update { try AddressRules.admitNodesToNetwork(in: &$0) }
+    node = NodeRegistration.arrived(node, stored: view.node(node.id))
+    node.blocks = [try IPv4Subnet("10.0.\(machine.number).0/24")]
+    try update { try $0.put(node) }
   }
 
   /// Drains the node until nothing happens any more, and activates it again.

@@ -117,7 +117,8 @@ extension DataJudge {
         // The new directory is there for all services that mount it.
         if isRemade { forget([entry.marker]) }
         // A constraint does not take a service from data that it has had, unless that was asked for.
-        let hasHad = name == use.name && users[name]?.contains(service.id) == true && !use.mayStayBehind
+        let hasHad =
+          name == use.name && !entry.isSaid && users[name]?.contains(service.id) == true && !use.mayStayBehind
         let isExcluded =
           (!hasHad || hasCopy(of: place, for: service, change))
           && !service.spec.allows(node: change.after.node(place.machine.id))
@@ -303,9 +304,10 @@ extension DataJudge {
       guard isSaid || wasStranded || place.copy?.deletedAt != nil else {
         throw DataViolation(.said, "#\(old) is replaced, and the command does not say where it stays")
       }
-      if place.copy?.deletedAt != nil { account.permits[old] = .trash }
       let new = write(copy + place.directory.dropFirst(directory.count), on: target)
       names[new] = names[old]
+      account.permits[new] = account.permits[old]
+      if place.copy?.deletedAt != nil { permit([old], isFinal: false) }
       for (name, entry) in account.entries where entry.marker == old {
         account.entries[name] = DataAccount.Entry(marker: new, isConfirmed: false, wasOutOfReach: true)
       }

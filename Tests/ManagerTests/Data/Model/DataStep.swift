@@ -81,13 +81,16 @@ enum DataStep: Hashable {
       try cluster.move(record(pick) { !$0.isPath && !Self.isOfGlobalService($0.name) }, to: machine)
     case .importVolume(let name, let machine, let replaces, let now):
       try cluster.importVolume(name, on: machine, replaces: replaces, now: now)
-    case .addStandby(let pick): try cluster.addStandby(to: record(pick) { !Self.isOfGlobalService($0.name) })
+    case .addStandby(let pick):
+      try cluster.addStandby(to: record(pick) { $0.obstacleToStandby == nil && !Self.isOfGlobalService($0.name) })
     case .failOver(let pick, let losesNode):
       let volume = try record(pick) { $0.standby != nil }
       if losesNode, let machine = cluster.reach(volume.nodeID) { try cluster.cutOff(machine.number) }
       try cluster.failOver(volume)
     case .backUpVolumes: cluster.backUpVolumes()
-    case .restoreVolume(let pick): try cluster.restore(volume: record(pick) { $0.hasData && !$0.isRetired })
+    case .restoreVolume(let pick):
+      let saved = cluster.snapshots.map(\.volumeID)
+      try cluster.restore(volume: record(pick) { saved.contains($0.id) && $0.hasData && !$0.isRetired })
     case .drain(let machine): try cluster.drain(machine)
     case .cutOff(let machine): try cluster.cutOff(machine)
     case .reboot(let machine, let point):
