@@ -44,13 +44,11 @@ extension Agent {
   }
 
   func lookAtEngine(within limit: Duration) async {
-    let look: EngineState
-    do { look = .well(version: try await runtime.version(within: limit)) } catch {
-      // The same words as long as it lasts, so that nothing is stored again and again.
-      look = .ill(engine.problem ?? WarrenError.message(of: error))
-    }
+    let look: Result<String, any Error>
+    do { look = .success(try await runtime.version(within: limit)) } catch { look = .failure(error) }
     if Task.isCancelled { return }
-    let before = exchange(&engine, with: look)
+    let before = engine
+    engine = before.after(look) { WarrenError.message(of: $0) }
     if let problem = engine.problem {
       if before.problem == nil { logger.warning("runtime.not-answering", metadata: ["reason": "\(problem)"]) }
       // What is being made waits for the engine, and for nothing else.
