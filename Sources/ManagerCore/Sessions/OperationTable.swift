@@ -1,7 +1,6 @@
 import ClusterModel
 package import GRPCCore
 import SwiftProtobuf
-import WarrenAPI
 package import WarrenProto
 
 /// Which workers have a session, and which operations they were told to start.

@@ -9,18 +9,17 @@ extension RemoteNode: BackupOperations {
   var backups: (any BackupOperations)? { self }
 
   func probeRepository(_ access: BackupAccess) async throws {
-    let outputs = try await workers.begin(.probeRepository(access.wire), on: node)
-    while try await outputs.next() != nil {}
+    try await perform(.probeRepository(access.wire)) { _ in }
   }
 
   func runBackup(_ plan: BackupPlan) async throws -> AsyncThrowingStream<BackupProgress, any Error> {
-    try await workers.begin(.runBackup(plan.wire), on: node).stream { output in
+    try await begin(.runBackup(plan.wire)).stream { output in
       if case .backupProgress(let progress) = output { BackupProgress(wire: progress) } else { nil }
     }
   }
 
   func backupRecords() async throws -> [BackupRecord] {
-    let outputs = try await workers.begin(.listBackupRecords(.init()), on: node)
+    let outputs = try await begin(.listBackupRecords(.init()))
     var records: [BackupRecord] = []
     while records.count < Self.mostRecords, case .backupRecord(let record)? = try await outputs.next() {
       records.append(BackupRecord(wire: record))

@@ -6,19 +6,17 @@ import WarrenProto
 
 extension RemoteNode {
   func copy(_ source: CopySource, from task: TaskID, to write: @escaping ArchiveWriter) async throws {
-    let outputs = try await workers.begin(.copyFrom(source.wire(in: task)), on: node)
-    while let output = try await outputs.next() {
+    try await perform(.copyFrom(source.wire(in: task))) { output in
       if case .archive(let piece) = output { try await write(Array(piece)) }
     }
   }
 
   func copy(_ archive: @escaping ArchiveSource, to destination: CopyDestination, in task: TaskID) async throws {
-    let outputs = try await workers.begin(.copyTo(destination.wire(in: task)), on: node, input: Self.input(archive))
-    while try await outputs.next() != nil {}
+    try await perform(.copyTo(destination.wire(in: task)), input: Self.input(archive)) { _ in }
   }
 
   func processes(of task: TaskID) async throws -> [TaskProcess] {
-    let outputs = try await workers.begin(.listProcesses(.with { $0.task = task.rawValue }), on: node)
+    let outputs = try await begin(.listProcesses(.with { $0.task = task.rawValue }))
     guard case .processes(let list)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
     return list.processes.map(TaskProcess.init(wire:))
   }
@@ -28,7 +26,6 @@ extension RemoteNode {
       $0.task = task.rawValue
       $0.signal = signal
     }
-    let outputs = try await workers.begin(.signal(request), on: node)
-    while try await outputs.next() != nil {}
+    try await perform(.signal(request)) { _ in }
   }
 }

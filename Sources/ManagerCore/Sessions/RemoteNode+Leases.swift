@@ -6,7 +6,7 @@ extension RemoteNode: LeaseOperations {
   var leases: (any LeaseOperations)? { self }
 
   func grantorStatus(ofGroup group: String) async throws -> GrantorStatus {
-    let outputs = try await workers.begin(.getGrantorStatus(group), on: node)
+    let outputs = try await begin(.getGrantorStatus(group))
     guard case .grantorStatus(let status)? = try await outputs.next() else { throw ConnectedWorkers.lost(node) }
     return GrantorStatus(wire: status)
   }

@@ -9,7 +9,7 @@ extension RemoteNode: ReplicaOperations {
   var replicas: (any ReplicaOperations)? { self }
 
   func listReplicas() async throws -> [ReplicaStatus] {
-    let outputs = try await workers.begin(.listReplicas(.init()), on: node)
+    let outputs = try await begin(.listReplicas(.init()))
     var statuses: [ReplicaStatus] = []
     while statuses.count < Self.mostReplicas, case .replicaStatus(let status)? = try await outputs.next() {
       statuses.append(ReplicaStatus(wire: status))
@@ -18,14 +18,11 @@ extension RemoteNode: ReplicaOperations {
   }
 
   func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
-    let outputs = try await workers.begin(.syncReplica(sync.wire), on: node)
-    while let output = try await outputs.next() {
-      if case .fetched(let progress) = output { try await report(progress.doneBytes, progress.totalBytes) }
-    }
+    try await transfer(.syncReplica(sync.wire), report: report)
   }
 
   func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {
-    let outputs = try await workers.begin(.promoteReplica(promotion.wire), on: node)
+    let outputs = try await begin(.promoteReplica(promotion.wire))
     guard case .promoted(let replica)? = try await outputs.next() else {
       throw WarrenError(.unavailable, "node \(node) did not confirm the promotion; try again")
     }

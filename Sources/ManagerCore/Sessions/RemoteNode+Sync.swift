@@ -11,7 +11,7 @@ extension RemoteNode {
   }
 
   func syncBase(of data: String) async throws -> FileTree? {
-    let outputs = try await workers.begin(.getSyncBase(.with { $0.dataID = data }), on: node)
+    let outputs = try await begin(.getSyncBase(.with { $0.dataID = data }))
     guard case .syncBase(let base)? = try await outputs.next() else { return nil }
     return try FileTree(wire: base)
   }
@@ -20,7 +20,6 @@ extension RemoteNode {
     var sync = FileSync()
     sync.dataID = data
     sync.files = base
-    let outputs = try await workers.begin(.setSyncBase(sync.wire), on: node)
-    while try await outputs.next() != nil {}
+    try await perform(.setSyncBase(sync.wire)) { _ in }
   }
 }

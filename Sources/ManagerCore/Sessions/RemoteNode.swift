@@ -7,13 +7,16 @@ import WarrenProto
 
 /// A worker on another machine, asked over its session.
 struct RemoteNode: NodeOperations {
+  typealias Request = Warren_V1_OperationStart.OneOf_Request
+  typealias Output = Warren_V1_OperationOutput.OneOf_Output
+
   private static let largestPiece = 1 << 20
 
   let node: NodeID
   let workers: ConnectedWorkers
 
   func logs(of task: TaskID, _ query: LogQuery) async throws -> AsyncThrowingStream<LogLine, any Error> {
-    try await workers.begin(.logs(query.wire(of: task)), on: node).stream { output in
+    try await begin(.logs(query.wire(of: task))).stream { output in
       if case .log(let entry) = output { try LogLine(wire: entry) } else { nil }
     }
   }
@@ -27,11 +30,11 @@ struct RemoteNode: NodeOperations {
     }
   }
 
-  func listImages() async throws -> [NodeImage] { try await images(try await workers.begin(.listImages(.init()), on: node)) }
+  func listImages() async throws -> [NodeImage] { try await images(.listImages(.init())) }
 
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] {
     let input = Self.input { write in for try await chunk in archive { try await write(chunk) } }
-    return try await images(try await workers.begin(.loadImages(.init()), on: node, input: input))
+    return try await images(.loadImages(.init()), input: input)
   }
 
   static func input(_ archive: @escaping ArchiveSource) -> OperationTable.Input {
@@ -49,16 +52,18 @@ struct RemoteNode: NodeOperations {
     }
   }
 
-  private func images(_ outputs: OperationOutputs) async throws -> [NodeImage] {
+  private func images(
+    _ request: Request, input: @escaping OperationTable.Input = { _ in }
+  ) async throws -> [NodeImage] {
     var images: [NodeImage] = []
-    while let output = try await outputs.next() {
+    try await perform(request, input: input) { output in
       if case .image(let image) = output { images.append(NodeImage(wire: image)) }
     }
     return images
   }
 
   func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
-    try await workers.begin(.exportImage(.with { $0.reference = reference }), on: node).stream { output in
+    try await begin(.exportImage(.with { $0.reference = reference })).stream { output in
       if case .archive(let piece) = output { Array(piece) } else { nil }
     }
   }
@@ -70,42 +75,57 @@ struct RemoteNode: NodeOperations {
   }
 
   func listPeers() async throws -> [MeshPeerStatus] {
-    let outputs = try await workers.begin(.listPeers(.init()), on: node)
     var peers: [MeshPeerStatus] = []
-    while let output = try await outputs.next() {
+    try await perform(.listPeers(.init())) { output in
       if case .peer(let peer) = output { peers.append(try MeshPeerStatus(wire: peer)) }
     }
     return peers
   }
 
   func probePorts(_ probes: [PortProbe]) async throws -> [PortProbe] {
-    let outputs = try await workers.begin(.probePorts(probes.wire), on: node)
-    while let output = try await outputs.next() {
-      if case .unreached(let answer) = output { return try [PortProbe](wire: answer) }
+    try await answer(to: .probePorts(probes.wire)) {
+      if case .unreached(let answer) = $0 { try [PortProbe](wire: answer) } else { nil }
     }
-    throw ConnectedWorkers.lost(node)
   }
 
   func probeAddress(_ ip: IPv4Address) async throws -> AddressProbe {
-    let outputs = try await workers.begin(.probeAddress(ip.rawValue), on: node)
-    while let output = try await outputs.next() {
-      if case .addressProbe(let answer) = output { return AddressProbe(wire: answer) }
+    try await answer(to: .probeAddress(ip.rawValue)) {
+      if case .addressProbe(let answer) = $0 { AddressProbe(wire: answer) } else { nil }
     }
-    throw ConnectedWorkers.lost(node)
   }
 
   func usage() async throws -> [ResourceUsage] {
-    let outputs = try await workers.begin(.listUsage(.init()), on: node)
-    while let output = try await outputs.next() {
-      if case .usage(let answer) = output { return answer.usage.map(ResourceUsage.init(wire:)) }
+    try await answer(to: .listUsage(.init())) {
+      if case .usage(let answer) = $0 { answer.usage.map(ResourceUsage.init(wire:)) } else { nil }
     }
-    throw ConnectedWorkers.lost(node)
   }
 
   func pruneImages() async throws -> (references: [String], freedBytes: Int64) {
-    let outputs = try await workers.begin(.pruneImages(.init()), on: node)
+    try await answer(to: .pruneImages(.init())) {
+      if case .pruned(let pruned) = $0 { (pruned.references, pruned.freedBytes) } else { nil }
+    }
+  }
+
+  func begin(_ request: Request) async throws -> OperationOutputs { try await workers.begin(request, on: node) }
+
+  /// Passes each output to `read`, until the operation has ended.
+  func perform(
+    _ request: Request, input: @escaping OperationTable.Input = { _ in }, read: (Output) async throws -> Void
+  ) async throws {
+    let outputs = try await workers.begin(request, on: node, input: input)
+    while let output = try await outputs.next() { try await read(output) }
+  }
+
+  func transfer(_ request: Request, report: FetchReport) async throws {
+    try await perform(request) { output in
+      if case .fetched(let progress) = output { try await report(progress.doneBytes, progress.totalBytes) }
+    }
+  }
+
+  private func answer<Answer>(to request: Request, _ convert: (Output) throws -> Answer?) async throws -> Answer {
+    let outputs = try await begin(request)
     while let output = try await outputs.next() {
-      if case .pruned(let pruned) = output { return (pruned.references, pruned.freedBytes) }
+      if let answer = try convert(output) { return answer }
     }
     throw ConnectedWorkers.lost(node)
   }
