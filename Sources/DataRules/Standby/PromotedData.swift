@@ -16,6 +16,11 @@ package struct PromotedData {
     self.isFile = isFile
   }
 
+  init(_ old: ClusterVolume, at location: DataLocation, of replica: Replica?) {
+    let isFile = replica?.fileDataIDs.contains(old.dataID) == true
+    self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
+  }
+
   /// The record with the new data.
   package var record: ClusterVolume {
     var record = old
@@ -35,13 +40,6 @@ package struct PromotedData {
   var copy: VolumeCopy { VolumeCopy(record) }
 }
 
-extension PromotedData {
-  init(_ old: ClusterVolume, at location: DataLocation, of replica: Replica?) {
-    let isFile = replica?.fileDataIDs.contains(old.dataID) == true
-    self.init(old: old, node: location.node, dataID: location.dataID, isFile: isFile)
-  }
-}
-
 extension ClusterVolume {
   /// The value of `RelativePaths.promotedLabel` on the volume that has taken the place of this path.
   var nodeAndPath: String { "\(nodeID ?? ""):\(path)" }
@@ -50,9 +48,7 @@ extension ClusterVolume {
     guard record.isPath, let former = labels[RelativePaths.promotedLabel] else { return false }
     return "\(record.nodeAndPath)/".hasPrefix("\(former)/")
   }
-}
 
-extension ClusterVolume {
   /// `copyLocation` for a directory that is made of the standby. If it is given up it goes to the trash, because the
   /// reason may be the loss of the primary.
   package func standbyLocation(on node: NodeID, now: Timestamp) -> DataLocation? {

@@ -10,9 +10,7 @@ package enum StandbyGroups {
     of records: [ClusterVolume], to node: NodeID, now: Timestamp, in transaction: inout StoreTransaction
   ) throws {
     for user in StandbyPlacement(records, in: transaction.view).users where user.slot > 0 {
-      let placed = transaction.view.tasks(ofService: user.service.id).filter {
-        $0.isPlaced && !$0.status.state.isTerminal
-      }
+      let placed = transaction.view.placedTasks(of: user.service)
       try VolumeRecords.stop(placed.filter { $0.slot == user.slot && $0.nodeID != node }, now: now, in: &transaction)
     }
   }
@@ -21,14 +19,13 @@ package enum StandbyGroups {
   package static func swapRoles(
     of id: StandbyGroupID, to node: NodeID, after failover: StandbyGroup.Failover? = nil,
     in transaction: inout StoreTransaction
-  )
-    throws
-  {
-    guard var group = transaction.view.standbyGroups[id], group.primary != node else { return }
-    let volumes = transaction.view.volumes(of: group)
+  ) throws {
+    let view = transaction.view
+    guard var group = view.standbyGroups[id], group.primary != node else { return }
+    let volumes = view.volumes(of: group)
     // The planner divides a group of which only a part has moved.
     guard volumes.allSatisfy({ $0.nodeID == node }) else { return }
-    if group.standbyNode == node { group.standbyNode = transaction.view.isReady(group.primary) ? group.primary : nil }
+    if group.standbyNode == node { group.standbyNode = view.isReady(group.primary) ? group.primary : nil }
     group.primary = node
     group.members = Dictionary(uniqueKeysWithValues: volumes.map { ($0.id, $0.dataID) })
     group.epoch += 1

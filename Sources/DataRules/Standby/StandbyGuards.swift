@@ -1,5 +1,4 @@
 package import ClusterModel
-import ClusterSecurity
 package import ClusterStore
 import ManagerCore
 import Orchestration
@@ -37,10 +36,9 @@ extension StoreView {
 package enum StandbyGuards {
   /// - Throws: `failedPrecondition` while its standby may be all that is left of the volume.
   static func requireNoLastCopy(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
-    guard let group = view.standbyGroup(of: volume.id), let standby = group.standbyNode, view.isStranded(group) else {
-      return
-    }
-    guard view.node(standby) != nil else { return }
+    guard let group = view.standbyGroup(of: volume.id), let standby = group.standbyNode, view.isStranded(group),
+      view.node(standby) != nil
+    else { return }
     throw WarrenError(
       .failedPrecondition,
       "the standby on node \(standby) may be the only copy of volume \(volume.name); nothing was changed; "
@@ -66,9 +64,9 @@ package enum StandbyGuards {
   }
 
   /// - Throws: `failedPrecondition` when the node may have the only copy of a volume, unless that is forced.
-  package static func standbyNotes(forRemovalOf node: NodeID, force: Bool, in view: StoreView) throws(WarrenError)
-    -> [String]
-  {
+  package static func standbyNotes(
+    forRemovalOf node: NodeID, force: Bool, in view: StoreView
+  ) throws(WarrenError) -> [String] {
     let groups = view.standbyGroups.filter { $0.move == nil && $0.standbyNode != nil }
     let copied = groups.filter { $0.standbyNode == node }.flatMap(view.volumes(of:))
     for volume in copied where !force { try requireNoLastCopy(of: volume, in: view) }

@@ -113,9 +113,9 @@ package struct StandbyPlanner {
 
   /// The plans of the groups in which the node is the primary or the standby.
   /// - Parameter sent: supplies a key that cannot be opened now. A node deletes the replica of a plan that it loses.
-  package static func standbyPlans(of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView)
-    -> [StandbyPlan]
-  {
+  package static func standbyPlans(
+    of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
+  ) -> [StandbyPlan] {
     let groups = view.standbyGroups.filter { $0.primary == node || $0.standbyNode == node }
     return groups.sorted { $0.id < $1.id }.map { stored in
       let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)

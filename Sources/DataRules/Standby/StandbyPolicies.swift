@@ -10,7 +10,8 @@ package enum StandbyPolicies {
   /// Gives each volume what its services declare, if that has changed. Until then `volume update` holds.
   static func adoptDeclaredStandbys(in transaction: inout StoreTransaction) throws {
     var declared: [VolumeID: [StandbyPolicy]] = [:]
-    let graph = DataGraph(transaction.view)
+    let view = transaction.view
+    let graph = DataGraph(view)
     for user in graph.users {
       for use in user.uses where user.slot > 0 || use.writes {
         let record = graph.outermost(use.record)
@@ -21,12 +22,10 @@ package enum StandbyPolicies {
     }
     for (id, policies) in declared {
       let policy = StandbyPolicy.strictest(of: policies)
-      guard var volume = transaction.view.volume(id), volume.declaredStandby != policy else { continue }
+      guard var volume = view.volume(id), volume.declaredStandby != policy else { continue }
       // The stack that declared it may be down, while another service has the volume.
       let stacks = volume.lastUsers.map(\.stack).filter { !$0.isEmpty }
-      if policy == nil, stacks.contains(where: { transaction.view.services(ofStack: $0).allSatisfy(\.deleting) }) {
-        continue
-      }
+      if policy == nil, stacks.contains(where: { view.services(ofStack: $0).allSatisfy(\.deleting) }) { continue }
       volume.declaredStandby = policy
       volume.standby = policy
       try transaction.put(volume)
@@ -39,14 +38,15 @@ package enum StandbyPolicies {
     _ change: Warren_V1_StandbyPolicy, of name: String, sealer: SecretSealer, now: Timestamp,
     in transaction: inout StoreTransaction
   ) throws -> [Finding] {
-    let volume = transaction.view.outermost(try transaction.view.findVolume(name))
-    try FeatureLevel.availability.require(ofManagersAmong: transaction.view.nodes)
-    try requireNoFailover(of: volume, in: transaction)
+    let view = transaction.view
+    let volume = view.outermost(try view.findVolume(name))
+    try view.require(.availability)
+    try requireNoFailover(of: volume, in: view)
     func refusal(_ reason: String) -> WarrenError {
       WarrenError(.failedPrecondition, "volume \(volume.name) cannot have that standby; \(reason)")
     }
     if let obstacle = volume.obstacleToStandby { throw refusal(obstacle) }
-    let placement = StandbyPlacement([volume], in: transaction.view)
+    let placement = StandbyPlacement([volume], in: view)
     let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
     if change.hasNodeID, let obstacle = policy.node.flatMap(placement.obstacle) {
@@ -55,7 +55,7 @@ package enum StandbyPolicies {
     let needsPrimary =
       placement.policy == nil || policy.node != placement.policy?.node
       || policy.failover == .auto && placement.policy?.failover != .auto
-    if needsPrimary, let node = volume.nodeID, !transaction.view.isReady(node) {
+    if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
       throw refusal("its node \(node) is down; bring that back first")
     }
     if change.failover == .auto, let obstacle = placement.obstacleToAuto {
@@ -73,25 +73,24 @@ package enum StandbyPolicies {
   }
 
   /// Ends the standby of the volume, and of those that fail over with it.
-  package static func removeStandby(of name: String, force: Bool, in transaction: inout StoreTransaction) throws
-    -> [Finding]
-  {
-    let volume = transaction.view.outermost(try transaction.view.findVolume(name))
-    try requireNoFailover(of: volume, in: transaction)
-    if !force { try StandbyGuards.requireNoLastCopy(of: volume, in: transaction.view) }
-    let group = transaction.view.standbyGroup(of: volume.id)
-    let tied = Set(
-      StandbyPlacement([volume], in: transaction.view).records.map(\.id) + [volume.id] + (group?.volumeIDs ?? []))
+  package static func removeStandby(
+    of name: String, force: Bool, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
+    let view = transaction.view
+    let volume = view.outermost(try view.findVolume(name))
+    try requireNoFailover(of: volume, in: view)
+    if !force { try StandbyGuards.requireNoLastCopy(of: volume, in: view) }
+    let group = view.standbyGroup(of: volume.id)
+    let tied = Set(StandbyPlacement([volume], in: view).records.map(\.id) + [volume.id] + (group?.volumeIDs ?? []))
     var texts: [String] = []
-    for var record in transaction.view.volumes
-    where record.standby != nil && tied.contains(transaction.view.outermost(record).id) {
+    for var record in view.volumes where record.standby != nil && tied.contains(view.outermost(record).id) {
       record.standby = nil
       try transaction.put(record)
       if record.declaredStandby != nil { texts = ["a Compose file still asks for this standby; remove it there too"] }
     }
     if let group {
       try transaction.remove(group)
-      let others = transaction.view.volumes(of: group).filter { $0.id != volume.id }.map(\.name)
+      let others = view.volumes(of: group).filter { $0.id != volume.id }.map(\.name)
       if !others.isEmpty { texts.append("this also ends the standby of \(others.abridgedList)") }
     }
     return texts.map { volume.finding(.standby, $0) }
@@ -99,20 +98,17 @@ package enum StandbyPolicies {
 
   /// For a path whose files were replaced in place. It is copied at once, and no older copy takes over unattended.
   package static func renewStandbys(overlapping path: ClusterVolume, in transaction: inout StoreTransaction) throws {
-    for var group in transaction.view.standbyGroups where transaction.view.isReady(group.primary) {
-      guard transaction.view.volumes(of: group).contains(where: { $0.isInside(path) || path.isInside($0) }) else {
-        continue
-      }
+    let view = transaction.view
+    for var group in view.standbyGroups where view.isReady(group.primary) {
+      guard view.volumes(of: group).contains(where: { $0.isInside(path) || path.isInside($0) }) else { continue }
       group.generation += 1
       try transaction.put(group)
     }
   }
 
-  private static func requireNoFailover(of volume: ClusterVolume, in transaction: StoreTransaction)
-    throws(WarrenError)
-  {
+  private static func requireNoFailover(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
     try volume.requireUnlocked()
-    guard transaction.view.standbyGroup(of: volume.id)?.promotion != nil else { return }
+    guard view.standbyGroup(of: volume.id)?.promotion != nil else { return }
     throw WarrenError(
       .failedPrecondition, "volume \(volume.name) is failing over; nothing was changed; try again afterwards")
   }

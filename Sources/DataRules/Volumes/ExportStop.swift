@@ -70,14 +70,14 @@ package struct ExportStop: Sendable {
     let activity = context.activity
     guard operation.attempts == 0, activity.hasLeases(on: name) else { throw interrupted(name) }
     _ = try await context.lockVolumes(for: operation.id, action: action) { [try $0.findVolume(name)] }
-    try await context.update { try $0.advance(operation.id) { $0.step = .copying } }
+    try await context.advance(operation.id) { $0.step = .copying }
     while activity.hasLeases(on: name) {
       try await context.pause()
       activity.ageLeases(on: name, by: OperationContext.pollInterval)
     }
     switch activity.exportResult(of: operation.id) {
-    case .succeeded: try await context.update { try $0.advance(operation.id) { $0.step = .cleaningUp } }
-    case .cancelled: try await context.update { try $0.advance(operation.id) { $0.state = .cancelling } }
+    case .succeeded: try await context.advance(operation.id) { $0.step = .cleaningUp }
+    case .cancelled: try await context.advance(operation.id) { $0.state = .cancelling }
     default: throw interrupted(name)
     }
   }

@@ -22,9 +22,9 @@ package struct FileSyncer: Sendable {
   }
 
   /// - Parameter term: the leader's.
-  package func run(_ request: FileSync, contents: [UInt8], to volume: ClusterVolume, in term: UInt64) async throws
-    -> Outcome
-  {
+  package func run(
+    _ request: FileSync, contents: [UInt8], to volume: ClusterVolume, in term: UInt64
+  ) async throws -> Outcome {
     let node = try operations(for: volume)
     var sync = request
     sync.dataID = volume.dataID
@@ -38,7 +38,7 @@ package struct FileSyncer: Sendable {
     sync.displaced = VolumeCopy(dataID: VolumeID.random().rawValue, name: "\(volume.name)-replaced")
     if sync.isExclusive {
       try await store.withLockedVolumes("updated", in: term) {
-        [try requireUnchanged(volume, in: $0.view)]
+        [try requireUnchanged(volume, in: $0)]
       } _: { _ in
         outcome.report = try await node.syncFiles(sync) { try await $0(contents) }
       }

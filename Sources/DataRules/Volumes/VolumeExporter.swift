@@ -31,7 +31,7 @@ package enum VolumeExporter {
       try await ExportStop(context: context).read(volume, leaseID: leaseID) { try await send($0, report: $1) }
     } else {
       try await context.store.withLockedVolumes(ExportStop.action, in: context.term) {
-        [try $0.view.findVolume(volume.id.rawValue)]
+        [try $0.findVolume(volume.id.rawValue)]
       } _: {
         for volume in $0 { try await send(volume) }
       }

@@ -49,7 +49,7 @@ package struct VolumeImporter: Sendable {
     try volume.requireOwnData(toBe: "imported into")
     if !replaces { try survey.requireNoData(of: volume, in: view) }
     let node = try node(for: volume, in: view)
-    if stripComponents > 0, view.node(node)?.description.featureLevel ?? .base < .dataRecords {
+    if stripComponents > 0, view.featureLevel(of: node) < .dataRecords {
       throw WarrenError(.failedPrecondition, "node \(node) cannot strip components; upgrade Warren there")
     }
     return (volume, node)
@@ -82,11 +82,9 @@ package struct VolumeImporter: Sendable {
     volume.nodeID = node
     volume.hasData = true
     volume.usedAt = context.store.now()
-    try await context.update { transaction in
-      try transaction.advance(id) {
-        $0.step = .copying
-        $0.copies = [DataLocation(node: node, dataID: volume.dataID, volume: volume.name)]
-      }
+    try await context.advance(id) {
+      $0.step = .copying
+      $0.copies = [DataLocation(node: node, dataID: volume.dataID, volume: volume.name)]
     }
     var order = VolumeImport(VolumeCopy(volume))
     order.stripComponents = stripComponents

@@ -12,14 +12,14 @@ extension ClusterStore {
   ///   - choose: finds the volumes, in the transaction that locks them.
   ///   - body: gets them as they are once their users have stopped.
   func withLockedVolumes(
-    _ action: String, in term: UInt64, choose: @Sendable (inout StoreTransaction) throws -> [ClusterVolume],
+    _ action: String, in term: UInt64, choose: @Sendable (StoreView) throws -> [ClusterVolume],
     _ body: ([ClusterVolume]) async throws -> Void
   ) async throws {
     let prefix = VolumeID.random().rawValue
     let unlock = { await Task { await self.unlockVolumes { $0.dataID.hasPrefix(prefix) } }.value }
     do {
       let ids = try await update { transaction in
-        let volumes = try choose(&transaction)
+        let volumes = try choose(transaction.view)
         try VolumeLocks.lock(volumes, action: action, prefix: prefix, term: term, now: now(), in: &transaction)
         return volumes.map(\.id)
       }
@@ -62,9 +62,7 @@ package enum VolumeLocks {
   package static func lock(
     _ volumes: [ClusterVolume], action: String, prefix: String, term: UInt64, now: Timestamp,
     in transaction: inout StoreTransaction
-  )
-    throws
-  {
+  ) throws {
     try requireNoRun(using: volumes, toBe: action, in: transaction.view)
     for (index, var volume) in volumes.enumerated() {
       try volume.requireUnlocked()
@@ -72,22 +70,17 @@ package enum VolumeLocks {
       try transaction.put(volume)
     }
     for task in transaction.view.tasks(using: volumes) where task.status.isStopped { try transaction.check(task) }
-    try VolumeRecords.stop(
-      tasksToStop(for: volumes.compactMap { transaction.view.volume($0.id) }, in: transaction.view), now: now,
-      in: &transaction)
+    let locked = volumes.map(\.id).compactMap(transaction.view.volume)
+    try VolumeRecords.stop(tasksToStop(for: locked, in: transaction.view), now: now, in: &transaction)
   }
 
   /// Switches a locked volume to the copy that was made under this lock.
   static func switchToCopy(
     of locked: ClusterVolume, on node: NodeID, hasData: Bool = true, now: Timestamp,
     in transaction: inout StoreTransaction
-  )
-    throws
-  {
+  ) throws {
     guard let volume = transaction.view.volume(locked.id), let transfer = volume.transfer, transfer == locked.transfer
-    else {
-      throw ClusterVolume.lockLost
-    }
+    else { throw ClusterVolume.lockLost }
     try VolumeRecords.repoint(volume, to: transfer.dataID, on: node, now: now, in: &transaction)
     guard var switched = transaction.view.volume(locked.id) else { return }
     switched.hasData = hasData
@@ -101,9 +94,9 @@ package enum VolumeLocks {
     view.tasks(using: volumes).first { $0.run != nil && $0.desiredState == .running }
   }
 
-  package static func requireNoRun(using volumes: [ClusterVolume], toBe action: String, in view: StoreView)
-    throws(WarrenError)
-  {
+  package static func requireNoRun(
+    using volumes: [ClusterVolume], toBe action: String, in view: StoreView
+  ) throws(WarrenError) {
     guard let run = run(using: volumes, in: view) else { return }
     throw WarrenError(
       .failedPrecondition,

@@ -27,13 +27,13 @@ package struct VolumeMover {
 
   package func moveVolume() async throws {
     let name = try store.view.findOperation(id.rawValue).subject
-    try await move(try await plan(moving: name), including: name, isLast: true)
+    try await move(name, isLast: true)
   }
 
   /// Moves the volumes before it drains: a task with an anonymous volume would otherwise leave without its data.
   package func drainNode(grace: Duration) async throws {
     while true {
-      switch try await context.update({ try Self.advanceDrain(id, deadline: store.now() + grace, in: &$0) }) {
+      switch try await context.update({ try advanceDrain(deadline: store.now() + grace, in: &$0) }) {
       case .drained: return
       case .waitsForLock: try await context.pause()
       case .move(let name): try await moveOrKeep(name)
@@ -43,7 +43,7 @@ package struct VolumeMover {
 
   private func moveOrKeep(_ name: String) async throws {
     do {
-      try await move(try await plan(moving: name), including: name, isLast: false)
+      try await move(name, isLast: false)
     } catch let error as WarrenError where [.failedPrecondition, .notFound].contains(error.code) {
       let operation = try store.view.findOperation(id.rawValue)
       let nodes = [NodeID(operation.subject), operation.targetNode].compactMap(\.self)
@@ -91,34 +91,31 @@ package struct VolumeMover {
     }
   }
 
-  private func move(_ plan: VolumeMovePlan, including name: String, isLast: Bool) async throws {
+  private func move(_ name: String, isLast: Bool) async throws {
+    let plan = try await plan(moving: name)
     let target = plan.target
     let action = "moved to node \(target)"
     try VolumeLocks.requireNoRun(using: plan.volumes, toBe: action, in: store.view)
     defer { context.activity.report(nil, of: id) }
     context.activity.report(nil, of: id)
-    try await context.update { transaction in
-      try transaction.advance(id) {
-        $0.step = .copying
-        $0.attempts += 1
-        $0.targetNode = target
-        $0.volumes = plan.volumes.map(\.name)
-      }
+    try await context.advance(id) {
+      $0.step = .copying
+      $0.attempts += 1
+      $0.targetNode = target
+      $0.volumes = plan.volumes.map(\.name)
     }
     var transport = MoveTransport(plan, of: id, context: context)
     try await transport.sendMost()
     let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) { view in
       try VolumeMovePlan(moving: try view.findVolume(name), to: try view.findNode(target), in: view).volumes
     }
-    try await context.update { transaction in
-      try transaction.advance(id) {
-        $0.step = .copying
-        $0.copies = transport.locations(of: volumes)
-      }
+    try await context.advance(id) {
+      $0.step = .copying
+      $0.copies = transport.locations(of: volumes)
     }
     let copied = try await transport.sendRest(of: volumes)
     try await context.update { transaction in
-      try Self.checkMove(of: name, with: volumes, to: target, by: id, in: &transaction)
+      try checkMove(of: name, with: volumes, to: target, in: &transaction)
       try transaction.advance(id) { operation in
         operation.step = isLast ? .cleaningUp : .waiting
         operation.attempts = 0
@@ -136,21 +133,11 @@ package struct VolumeMover {
       try Operations.removeGroups(ofMove: id, in: &transaction)
     }
   }
-}
 
-private enum DrainStep {
-  case move(String)
-  /// Another command is copying a volume from the node, or to it.
-  case waitsForLock
-  case drained
-}
-
-extension VolumeMover {
   /// During a long copy the target may have been drained, or a user updated.
   /// - Throws: `conflict` when the move has to be planned again.
-  fileprivate static func checkMove(
-    of name: String, with copied: [ClusterVolume], to target: NodeID, by id: OperationID,
-    in transaction: inout StoreTransaction
+  private func checkMove(
+    of name: String, with copied: [ClusterVolume], to target: NodeID, in transaction: inout StoreTransaction
   ) throws {
     var unlocked = StoreTransaction(base: transaction.view)
     try unlocked.unlockVolumes { $0.dataID.hasPrefix(id.rawValue) }
@@ -165,20 +152,19 @@ extension VolumeMover {
   }
 
   /// Chooses the next volume to move, or drains the node if none is left.
-  fileprivate static func advanceDrain(_ id: OperationID, deadline: Timestamp, in transaction: inout StoreTransaction)
-    throws -> DrainStep
-  {
-    let operation = try transaction.view.findOperation(id.rawValue)
-    var node = try transaction.view.findNode(NodeID(operation.subject))
+  private func advanceDrain(deadline: Timestamp, in transaction: inout StoreTransaction) throws -> DrainStep {
+    let view = transaction.view
+    let operation = try view.findOperation(id.rawValue)
+    var node = try view.findNode(NodeID(operation.subject))
     let kept = Set(operation.findings.filter { $0.kind == .kept }.map(\.object.name))
-    let left = transaction.view.volumes.filter {
+    let left = view.volumes.filter {
       $0.nodeID == node.id && !$0.isPath && $0.disposal == nil && !kept.contains($0.name)
     }
     // Not only this volume: one that is locked may have to move with it.
     if left.contains(where: { $0.transfer != nil }) { return .waitsForLock }
-    if transaction.view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
+    if view.operation(copying: left.map(\.name), except: id) != nil { return .waitsForLock }
     if let name = left.map(\.name).min() { return .move(name) }
-    let isReceiving = transaction.view.operations.contains {
+    let isReceiving = view.operations.contains {
       !$0.isFinished && $0.targetNode == node.id && [.stopping, .copying].contains($0.step)
     }
     if isReceiving { return .waitsForLock }
@@ -189,6 +175,13 @@ extension VolumeMover {
     try transaction.put(node)
     return .drained
   }
+}
+
+private enum DrainStep {
+  case move(String)
+  /// Another command is copying a volume from the node, or to it.
+  case waitsForLock
+  case drained
 }
 
 extension StoreView {

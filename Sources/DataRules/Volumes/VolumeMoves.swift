@@ -10,7 +10,7 @@ package enum VolumeMoves {
     of volume: ClusterVolume, to node: ClusterNode?, in transaction: inout StoreTransaction
   ) throws -> OperationID {
     let view = transaction.view
-    try FeatureLevel.operations.require(ofManagersAmong: view.nodes)
+    try view.require(.operations)
     let running = view.operations.first {
       $0.kind == .moveVolume && !$0.isFinished && ($0.subject == volume.name || $0.volumes.contains(volume.name))
     }
@@ -50,7 +50,7 @@ package enum VolumeMoves {
     try context.nodes.requireNodes(of: plan)
     try await report(CopyProgress("stopping"))
     try await store.withLockedVolumes("moved to node \(node)", in: context.term) {
-      try VolumeMovePlan(moving: $0.view.findVolume(name), to: $0.view.findNode(node.rawValue), in: $0.view).volumes
+      try VolumeMovePlan(moving: $0.findVolume(name), to: $0.findNode(node.rawValue), in: $0).volumes
     } _: { volumes in
       var copied: Set<VolumeID> = []
       do {

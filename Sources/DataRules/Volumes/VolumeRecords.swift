@@ -36,9 +36,9 @@ package enum VolumeRecords {
   }
 
   /// Gives up the volume's data, so that its next task starts on any node with an empty directory.
-  package static func release(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws
-    -> [Finding]
-  {
+  package static func release(
+    _ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
     try repoint(volume, to: VolumeID.random().rawValue, on: nil, now: now, in: &transaction)
     try noteDiscard(of: volume, now: now, in: &transaction)
     guard volume.hasData, volume.options.isEmpty else { return [] }
@@ -49,13 +49,12 @@ package enum VolumeRecords {
   /// Makes a directory that no record names the data of the volume with this name.
   package static func adopt(
     _ copy: VolumeCopy, on node: NodeID, as name: String, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws
-    -> VolumeID
-  {
-    var volume = transaction.view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
+  ) throws -> VolumeID {
+    let view = transaction.view
+    var volume = view.volume(named: name) ?? ClusterVolume(id: .random(), name: name)
     try volume.requireUnlocked()
     try volume.requireOwnData(toBe: "given other data")
-    if let holder = transaction.view.volumes.first(where: {
+    if let holder = view.volumes.first(where: {
       $0.dataID == copy.dataID && $0.nodeID == node && $0.id != volume.id
     }) {
       throw WarrenError(.failedPrecondition, "that is the data of volume \(holder.name); adopt it without --name")
@@ -66,7 +65,7 @@ package enum VolumeRecords {
       volume.origin = copy.origin
     }
     try volume.validate()
-    try requireNoStackDeletion(of: volume, in: transaction.view)
+    try requireNoStackDeletion(of: volume, in: view)
     volume.owner?.isSuperseded = false
     volume.owner?.isRenewed = false
     volume.disposal = nil
@@ -75,14 +74,14 @@ package enum VolumeRecords {
   }
 
   /// Keeps a later deploy from taking a directory of that name, if one stays on a disk, for lost data.
-  private static func noteDiscard(of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction)
-    throws
-  {
+  private static func noteDiscard(
+    of volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
     guard var cluster = transaction.view.cluster, volume.name != volume.path, transaction.view.supports(.dataRecords)
     else { return }
     cluster.discardedVolumes[volume.name.lowercased()] = max(now, volume.usedAt ?? now)
     let newestFirst = cluster.discardedVolumes.sorted { ($0.value, $0.key) > ($1.value, $1.key) }
-    for (name, _) in newestFirst.dropFirst(Self.mostDiscards) { cluster.discardedVolumes[name] = nil }
+    for (name, _) in newestFirst.dropFirst(mostDiscards) { cluster.discardedVolumes[name] = nil }
     try transaction.put(cluster)
   }
 
@@ -93,12 +92,10 @@ package enum VolumeRecords {
     try repoint(volume, to: data, on: node, now: now, in: &transaction)
     guard let owner = volume.owner else { return }
     // A task that was placed before the slot had any volume at this path would make itself a new one.
-    let placed =
-      transaction.view.service(named: owner.serviceName).map { transaction.view.tasks(ofService: $0.id) } ?? []
-    let ofSlot = placed.filter { $0.slot == owner.slot && $0.isPlaced && (owner.slot > 0 || $0.nodeID == node) }
-    try stop(ofSlot.filter { !$0.status.state.isTerminal && !$0.uses(data: data) }, now: now, in: &transaction)
-    for var other in transaction.view.volumes where other.id != volume.id && other.owner?.isCurrent == true {
-      guard other.owner?.isSameMount(as: owner) == true, owner.slot > 0 || other.nodeID == node else { continue }
+    let placed = transaction.view.service(named: owner.serviceName).map(transaction.view.placedTasks) ?? []
+    let ofSlot = placed.filter { $0.slot == owner.slot && (owner.slot > 0 || $0.nodeID == node) }
+    try stop(ofSlot.filter { !$0.uses(data: data) }, now: now, in: &transaction)
+    for var other in transaction.view.volumes where other.id != volume.id && other.isCurrent(for: owner, on: node) {
       try stopUsers(of: [other], now: now, in: &transaction)
       other.owner?.isSuperseded = true
       try transaction.put(other)
@@ -109,9 +106,7 @@ package enum VolumeRecords {
   /// - Parameter node: nil lets the next task choose a node, and start with an empty directory.
   package static func repoint(
     _ volume: ClusterVolume, to data: String, on node: NodeID?, now: Timestamp, in transaction: inout StoreTransaction
-  )
-    throws
-  {
+  ) throws {
     try stopUsers(of: [volume], now: now, in: &transaction)
     for user in DataGraph(transaction.view).users where user.uses.contains(where: { $0.record.id == volume.id }) {
       guard var service = transaction.view.service(user.service.id), let pin = service.pins[user.slot],
@@ -129,9 +124,9 @@ package enum VolumeRecords {
   }
 
   /// The planner replaces them.
-  package static func stopUsers(of volumes: [ClusterVolume], now: Timestamp, in transaction: inout StoreTransaction)
-    throws
-  {
+  package static func stopUsers(
+    of volumes: [ClusterVolume], now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
     try stop(transaction.view.tasks(using: volumes), now: now, in: &transaction)
   }
 
@@ -145,9 +140,7 @@ package enum VolumeRecords {
   /// - Parameter disposal: of the old ones, once their tasks have stopped.
   package static func renewAnonymousVolumes(
     of service: ClusterService, disposal: ClusterVolume.Disposal, in transaction: inout StoreTransaction
-  )
-    throws
-  {
+  ) throws {
     for var volume in transaction.view.volumes
     where volume.owner?.isOf(service) == true && volume.owner?.isRenewed == false {
       volume.owner?.isRenewed = true
@@ -162,11 +155,7 @@ package enum VolumeRecords {
   ) throws {
     let lost = service.pins.filter { transaction.view.isLost($0.value) }
     for slot in lost.keys { service.pins[slot] = nil }
-    try stop(
-      transaction.view.tasks(ofService: service.id).filter {
-        lost[$0.slot] != nil && $0.isPlaced && !$0.status.state.isTerminal
-      }, now: now,
-      in: &transaction)
+    try stop(transaction.view.placedTasks(of: service).filter { lost[$0.slot] != nil }, now: now, in: &transaction)
   }
 
   static func requireNoStackDeletion(of volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
@@ -181,6 +170,12 @@ package enum VolumeRecords {
 }
 
 extension ClusterVolume {
+  /// Whether it is the anonymous volume that the owner's slot mounts now.
+  package func isCurrent(for other: Owner, on node: NodeID?) -> Bool {
+    guard let owner, owner.isCurrent else { return false }
+    return owner.isSameMount(as: other) && (other.slot > 0 || nodeID == node)
+  }
+
   package func requireUnlocked() throws(WarrenError) {
     if let transfer {
       throw WarrenError(.failedPrecondition, "volume \(name) is being \(transfer.action); nothing was changed; try again afterwards")

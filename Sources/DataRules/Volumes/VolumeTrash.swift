@@ -17,7 +17,7 @@ extension VolumeCopier {
     guard let node = try? operations(on: location.node, for: location.volume) else {
       return .left(reason: "it cannot be reached")
     }
-    let hasTrash = view.node(location.node)?.description.featureLevel ?? .base >= .dataRecords
+    let hasTrash = view.featureLevel(of: location.node) >= .dataRecords
     do {
       return try await withDeadline(.seconds(30)) {
         guard let record = location.trashed else {
@@ -74,51 +74,5 @@ extension DataLocation {
         + "it is listed as unknown; to delete it: warren volume delete --now \(dataID)\(VolumeCopy.idSuffix)"
     }
     return [Finding(result == .trashed ? .kept : .dataLeft, ObjectName(.volume, volume), on: node, text: text)]
-  }
-}
-
-extension VolumeUndeleter {
-  /// Makes a directory from the trash a volume again.
-  /// - Parameter name: nil for the name that it had. Under another one, an anonymous volume becomes a named one.
-  /// - Returns: its record, and those whose data it replaces.
-  static func undelete(
-    _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp,
-    in transaction: inout StoreTransaction
-  ) throws -> (volume: VolumeID, replaced: [ClusterVolume]) {
-    var record = ClusterVolume(id: .random(), name: name ?? copy.name)
-    if name == nil {
-      record.labels = copy.labels
-      record.origin = copy.origin
-      record.owner = copy.owner.map {
-        .init(serviceID: $0.serviceID, serviceName: $0.serviceName, slot: $0.slot, target: $0.target)
-      }
-    }
-    try record.validate()
-    try VolumeRecords.requireNoStackDeletion(of: record, in: transaction.view)
-    let named = transaction.view.volume(named: record.name)
-    let rivals = transaction.view.volumes.filter { other in
-      guard let owner = record.owner, other.id != named?.id, other.owner?.isCurrent == true else { return false }
-      return other.owner?.isSameMount(as: owner) == true && (owner.slot > 0 || other.nodeID == node)
-    }
-    for other in [named].compactMap(\.self) + rivals {
-      try other.requireUnlocked()
-      try other.requireOwnData(toBe: "given other data")
-      guard other.hasData, !replaces, other.dataID != copy.dataID else { continue }
-      throw WarrenError(
-        .alreadyExists,
-        "volume \(other.name) has other data now; nothing was changed; use --replace, which moves that to the trash, "
-          + "or --name to get both")
-    }
-    if var named {
-      named.disposal = nil
-      named.owner = record.owner ?? named.owner
-      record = named
-    }
-    record.usedAt = now
-    try VolumeRecords.makeCurrent(record, data: copy.dataID, on: node, now: now, in: &transaction)
-    for rival in rivals.compactMap({ transaction.view.volume($0.id) }) {
-      try VolumeRecords.discard(rival, now: now, in: &transaction)
-    }
-    return (record.id, rivals + [named].compactMap(\.self).filter { $0.dataID != copy.dataID })
   }
 }

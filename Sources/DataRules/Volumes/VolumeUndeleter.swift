@@ -51,20 +51,19 @@ package enum VolumeUndeleter {
     let findings = try await context.findings(of: OperationID(id))
     let view = context.store.view
     let volume = try view.findVolume(request.name).id
-    return (
-      volume, (request.replacesEmpty ? [] : findings.map(\.text)) + VolumeUsage.conflicts(ofUsersOf: volume, in: view)
-    )
+    let notes = request.replacesEmpty ? [] : findings.map(\.text)
+    return (volume, notes + VolumeUsage.conflicts(ofUsersOf: volume, in: view))
   }
 
-  package static func perform(_ request: UndeleteRequest, as id: OperationID, _ context: OperationContext)
-    async throws
-  {
+  package static func perform(
+    _ request: UndeleteRequest, as id: OperationID, _ context: OperationContext
+  ) async throws {
     while context.isReconnecting(request.node) { try await context.pause() }
     let node = try context.nodes.operations(on: request.node, for: request.copy.name)
     var location = DataLocation(node: request.node, dataID: request.copy.dataID, volume: request.copy.name)
     // If the attempt is abandoned, the directory returns to the trash.
     location.trashed = request.copy
-    try await context.update { try $0.advance(id) { $0.copies = [location] } }
+    try await context.advance(id) { $0.copies = [location] }
     try await node.restoreVolume(location.dataID)
     try await context.update { transaction in
       let replaced = try record(request, now: context.store.now(), in: &transaction)
@@ -85,5 +84,49 @@ package enum VolumeUndeleter {
       request.copy, on: request.node, as: request.newName, replaces: request.replaces || request.replacesEmpty,
       now: now, in: &transaction
     ).replaced.compactMap { $0.location(toTrash: true, now: now) }
+  }
+
+  /// Makes a directory from the trash a volume again.
+  /// - Parameter name: nil for the name that it had. Under another one, an anonymous volume becomes a named one.
+  /// - Returns: its record, and those whose data it replaces.
+  static func undelete(
+    _ copy: VolumeCopy, on node: NodeID, as name: String?, replaces: Bool, now: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws -> (volume: VolumeID, replaced: [ClusterVolume]) {
+    var record = ClusterVolume(id: .random(), name: name ?? copy.name)
+    if name == nil {
+      record.labels = copy.labels
+      record.origin = copy.origin
+      record.owner = copy.owner.map {
+        .init(serviceID: $0.serviceID, serviceName: $0.serviceName, slot: $0.slot, target: $0.target)
+      }
+    }
+    try record.validate()
+    try VolumeRecords.requireNoStackDeletion(of: record, in: transaction.view)
+    let named = transaction.view.volume(named: record.name)
+    let rivals = transaction.view.volumes.filter { other in
+      guard let owner = record.owner, other.id != named?.id else { return false }
+      return other.isCurrent(for: owner, on: node)
+    }
+    for other in [named].compactMap(\.self) + rivals {
+      try other.requireUnlocked()
+      try other.requireOwnData(toBe: "given other data")
+      guard other.hasData, !replaces, other.dataID != copy.dataID else { continue }
+      throw WarrenError(
+        .alreadyExists,
+        "volume \(other.name) has other data now; nothing was changed; use --replace, which moves that to the trash, "
+          + "or --name to get both")
+    }
+    if var named {
+      named.disposal = nil
+      named.owner = record.owner ?? named.owner
+      record = named
+    }
+    record.usedAt = now
+    try VolumeRecords.makeCurrent(record, data: copy.dataID, on: node, now: now, in: &transaction)
+    for rival in rivals.compactMap({ transaction.view.volume($0.id) }) {
+      try VolumeRecords.discard(rival, now: now, in: &transaction)
+    }
+    return (record.id, rivals + [named].compactMap(\.self).filter { $0.dataID != copy.dataID })
   }
 }

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import ManagerCore
 import Orchestration
 
 extension StoreView {
@@ -7,7 +8,7 @@ extension StoreView {
   package func findVolume(_ text: String) throws(WarrenError) -> ClusterVolume {
     if let volume = volume(named: text) ?? volume(VolumeID(text)) { return volume }
     let found = volumes.filter { volume in
-      volume.isPath && [volume.path, "\(volume.nodeID ?? ""):\(volume.path)"].contains(text)
+      volume.isPath && [volume.path, volume.nodeAndPath].contains(text)
         || volume.origin?.path == text && !text.isEmpty
     }
     if found.count == 1, let volume = found.first { return volume }
@@ -76,7 +77,7 @@ package enum VolumeUsage {
     var keepers = view.volumeUsers()
     let templated = view.services.filter { $0.spec.mode != .global && $0.volumeSources.contains { $0.contains("{") } }
     for volume in view.volumes where !volume.isPath {
-      let slots = volume.name.split { !$0.isASCII || !$0.isNumber }.flatMap(Self.numbers)
+      let slots = volume.name.split { !$0.isASCII || !$0.isNumber }.flatMap(numbers)
       var names = templated.filter { service in
         slots.contains { service.volumeNames(ofSlot: $0).contains(volume.name.lowercased()) }
       }.map(\.spec.name)
@@ -123,11 +124,11 @@ package enum VolumeUsage {
   }
 
   /// - Throws: `failedPrecondition` when it is up and runs pinned tasks, unless that is forced.
-  package static func volumeNotes(forRemovalOf node: ClusterNode, force: Bool, in view: StoreView) throws(WarrenError)
-    -> [String]
-  {
-    let names = view.volumes.filter { $0.nodeID == node.id }.map(\.name).sorted()
-    let list = names.prefix(50).joined(separator: ", ") + (names.count > 50 ? " and \(names.count - 50) more" : "")
+  package static func volumeNotes(
+    forRemovalOf node: ClusterNode, force: Bool, in view: StoreView
+  ) throws(WarrenError) -> [String] {
+    let names = view.volumes.filter { $0.nodeID == node.id }.map(\.name)
+    let list = names.abridged(to: 50)
     let pinned = view.tasks(onNode: node.id).filter {
       $0.staysDuringDrain && $0.desiredState == .running && !$0.status.state.isTerminal
     }
@@ -156,11 +157,11 @@ package enum VolumeUsage {
     }
   }
 
-  private static func volumesMounted(_ report: TaskStatus, of task: ClusterTask, in view: StoreView)
-    -> [ClusterVolume]
-  {
+  private static func volumesMounted(
+    _ report: TaskStatus, of task: ClusterTask, in view: StoreView
+  ) -> [ClusterVolume] {
     guard report.hasMountedVolumes, !task.status.hasMountedVolumes || task.status.state != report.state,
-      (try? FeatureLevel.volumes.require(ofManagersAmong: view.nodes)) != nil
+      view.supports(.volumes)
     else { return [] }
     var changed: [ClusterVolume] = []
     let isSlots = task.desiredState == .running && report.state == .running

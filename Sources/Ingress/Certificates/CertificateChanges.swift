@@ -5,11 +5,6 @@ import WarrenAPI
 
 /// What the `certificate` commands change.
 package enum CertificateChanges {
-  package struct CertificateImport: Sendable {
-    package let id: IngressCertificate.ID
-    package let warnings: [String]
-  }
-
   private static let mostCertificateNames = 25
 
   /// Replaces the one with the same first name, which is served until the order succeeds.
@@ -17,8 +12,8 @@ package enum CertificateChanges {
     names given: [String], dns: DNSChallenge?, sealer: SecretSealer, in transaction: inout StoreTransaction
   ) throws -> IngressCertificate.ID {
     let refusal = "the certificate was not added"
-    guard (1...Self.mostCertificateNames).contains(given.count) else {
-      throw WarrenError.invalid(refusal, "it has \(given.count) names", "give 1 to \(Self.mostCertificateNames)")
+    guard (1...mostCertificateNames).contains(given.count) else {
+      throw WarrenError.invalid(refusal, "it has \(given.count) names", "give 1 to \(mostCertificateNames)")
     }
     var names: [String] = []
     for name in try given.map(HostName.normalized) where !names.contains(name) { names.append(name) }
@@ -42,7 +37,7 @@ package enum CertificateChanges {
     if transaction.view.cluster?.ingress == nil {
       throw WarrenError(.failedPrecondition, "\(refusal); \(IngressHost.offProblem)")
     }
-    var certificate = try certificate(for: names, in: transaction)
+    var certificate = try certificate(for: names, in: transaction.view)
     // New settings are tried now, not at a renewal months later.
     if certificate.source == .imported || certificate.dns != dns || certificate.failure != nil
       || Set(certificate.names) != Set(names)
@@ -59,9 +54,10 @@ package enum CertificateChanges {
   /// Replaces the one with the same first name.
   package static func importCertificate(
     chain: [UInt8], key: [UInt8], sealer: SecretSealer, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws -> CertificateImport {
+  ) throws -> (id: IngressCertificate.ID, warnings: [String]) {
+    let before = transaction.view
     let bundle = try CertificateBundle(chain: chain, key: key)
-    let issued = try bundle.sealed(by: sealer, in: transaction.view, now: now)
+    let issued = try bundle.sealed(by: sealer, in: before, now: now)
     let refusal = "the certificate for \(issued.names.abridgedList) was not imported"
     if issued.notAfter <= now {
       throw WarrenError.invalid(refusal, "it expired at \(issued.notAfter.wire.rfc3339)", "import a current one")
@@ -70,8 +66,7 @@ package enum CertificateChanges {
       throw WarrenError.invalid(
         refusal, "it is not valid before \(issued.notBefore.wire.rfc3339)", "wait, or correct the manager's clock")
     }
-    let before = transaction.view
-    var certificate = try certificate(for: issued.names, in: transaction)
+    var certificate = try certificate(for: issued.names, in: before)
     var warnings = bundle.warnings
     if certificate.source != .imported, certificate.issued != nil {
       warnings.append("it replaces a certificate that Warren renewed; an imported one is not renewed")
@@ -83,7 +78,7 @@ package enum CertificateChanges {
     certificate.failure = nil
     certificate.isRequested = false
     try transaction.put(certificate)
-    let lost = hostsLosingCertificate(since: before, now: now, in: transaction)
+    let lost = hostsLosingCertificate(since: before, now: now, in: transaction.view)
     guard lost.isEmpty else {
       throw WarrenError(
         .failedPrecondition,
@@ -95,13 +90,13 @@ package enum CertificateChanges {
     if !coverage.isServed(certificate) {
       warnings.append("it is not served, because others for its names expire later; delete those to use it")
     }
-    return CertificateImport(id: certificate.id, warnings: warnings)
+    return (certificate.id, warnings)
   }
 
   /// Ends the backoff, but not the rate limits.
-  package static func requestOrder(of name: String, now: Timestamp, in transaction: inout StoreTransaction) throws
-    -> IngressCertificate.ID
-  {
+  package static func requestOrder(
+    of name: String, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> IngressCertificate.ID {
     var certificate = try CertificateQueries.findCertificate(name, in: transaction.view)
     let planner = OrderPlanner(transaction.view, now: now)
     let refusal = "certificate \(certificate.name) was not ordered"
@@ -126,13 +121,11 @@ package enum CertificateChanges {
 
   package static func deleteCertificate(
     _ name: String, force: Bool, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws
-    -> IngressCertificate.ID
-  {
+  ) throws -> IngressCertificate.ID {
     let before = transaction.view
-    let certificate = try CertificateQueries.findCertificate(name, in: transaction.view)
+    let certificate = try CertificateQueries.findCertificate(name, in: before)
     try transaction.remove(certificate)
-    let lost = hostsLosingCertificate(since: before, now: now, in: transaction)
+    let lost = hostsLosingCertificate(since: before, now: now, in: transaction.view)
     if force || lost.isEmpty { return certificate.id }
     throw WarrenError(
       .failedPrecondition,
@@ -140,25 +133,21 @@ package enum CertificateChanges {
         + "with --force, HTTPS fails there until a new one is issued")
   }
 
-  private static func hostsLosingCertificate(since before: StoreView, now: Timestamp, in transaction: StoreTransaction)
-    -> Set<String>
-  {
+  private static func hostsLosingCertificate(
+    since before: StoreView, now: Timestamp, in view: StoreView
+  ) -> Set<String> {
     func covered(in view: StoreView) -> Set<String> {
       let coverage = CertificateCoverage(view.certificates)
       return Set(view.ingressHosts.map(\.name).filter { (coverage.served(for: $0)?.issued?.notAfter ?? now) > now })
     }
-    return covered(in: before).subtracting(covered(in: transaction.view))
+    return covered(in: before).subtracting(covered(in: view))
   }
 
   /// The stored one with the same first name or the same names, or a new one.
-  private static func certificate(for names: [String], in transaction: StoreTransaction) throws(WarrenError)
-    -> IngressCertificate
-  {
-    let stored =
-      transaction.view.certificates.named(names[0])
-      ?? transaction.view.certificates.first { Set($0.names) == Set(names) }
+  private static func certificate(for names: [String], in view: StoreView) throws(WarrenError) -> IngressCertificate {
+    let stored = view.certificates.named(names[0]) ?? view.certificates.first { Set($0.names) == Set(names) }
     if let stored { return stored }
-    guard transaction.view.certificates.count < OrderPlanner.mostCertificates else {
+    guard view.certificates.count < OrderPlanner.mostCertificates else {
       throw WarrenError(
         .resourceExhausted,
         "nothing was stored; the limit is \(OrderPlanner.mostCertificates) certificates; delete one")

@@ -45,14 +45,13 @@ enum CertificateOrders {
   }
 
   /// Each order counts as a failure until its result is stored, so a crash cannot get around the limits.
-  static func startOrders(proxiesAnswer: Bool, hasLego: Bool, now: Timestamp, in transaction: inout StoreTransaction)
-    throws -> [StartedOrder]
-  {
+  static func startOrders(
+    proxiesAnswer: Bool, hasLego: Bool, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws -> [StartedOrder] {
     guard let settings = transaction.view.cluster?.ingress else { return [] }
     var started: [StartedOrder] = []
-    for var certificate in OrderPlanner(transaction.view, now: now).ordersToStart(
-      proxiesAnswer: proxiesAnswer, hasLego: hasLego)
-    {
+    let planner = OrderPlanner(transaction.view, now: now)
+    for var certificate in planner.ordersToStart(proxiesAnswer: proxiesAnswer, hasLego: hasLego) {
       guard var account = transaction.view.acmeAccount else { break }
       certificate.isOrdering = true
       certificate.isRequested = false

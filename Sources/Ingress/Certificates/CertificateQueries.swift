@@ -50,9 +50,9 @@ package enum CertificateQueries {
     return view.certificates.map { CertificateReport($0, planner).wire }
   }
 
-  package static func certificateStatus(_ name: String, now: Timestamp, in view: StoreView) throws
-    -> Warren_V1_CertificateStatus
-  {
+  package static func certificateStatus(
+    _ name: String, now: Timestamp, in view: StoreView
+  ) throws -> Warren_V1_CertificateStatus {
     CertificateReport(try findCertificate(name, in: view), OrderPlanner(view, now: now)).wire
   }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import ManagerCore
 
 /// Holds HTTP orders back until the proxies can answer a challenge, which may arrive at any of them.
 struct ChallengeGate {
@@ -31,8 +32,6 @@ extension StoreView {
   /// Those that should run, on nodes that are up.
   var proxyTasks: [ClusterTask] {
     guard let proxy = ingressProxy else { return [] }
-    return tasks(ofService: proxy.id).filter {
-      $0.desiredState == .running && $0.nodeID.flatMap { node($0) }?.state == .ready
-    }
+    return wantedTasks(of: proxy).filter { $0.nodeID.flatMap { node($0) }?.state == .ready }
   }
 }

@@ -1,5 +1,4 @@
 package import ClusterModel
-import ClusterStore
 
 /// Lets the proxy reach the published services. Each shares a network with the proxy alone, which exists only in the
 /// records that nodes are sent. So publishing changes no task and joins no two stacks.

@@ -36,15 +36,14 @@ package enum IngressRules {
 
   /// Refuses a change that would leave the ingress on without a working proxy.
   package static func requireIngressProxy(in transaction: StoreTransaction) throws(WarrenError) {
-    let arguments = transaction.view.ingressProxy?.spec.task.container.args ?? []
+    let view = transaction.view
+    let arguments = view.ingressProxy?.spec.task.container.args ?? []
     if let redirection = arguments.first(where: { $0.lowercased().hasPrefix("--entrypoints.web.http.redirections") }) {
       throw .invalid(
         "the proxy cannot have \(redirection.quoted)", "that would also redirect its health check",
         "remove it, since HTTP redirects to HTTPS already")
     }
-    guard transaction.view.cluster?.ingress != nil, transaction.base.ingressProxy != nil,
-      transaction.view.ingressProxy == nil
-    else { return }
+    guard view.cluster?.ingress != nil, transaction.base.ingressProxy != nil, view.ingressProxy == nil else { return }
     throw WarrenError(
       .failedPrecondition,
       "the ingress needs service \(IngressProxy.service) and its argument \(IngressProxy.fileProviderArgument); "
@@ -52,10 +51,8 @@ package enum IngressRules {
   }
 
   /// Refuses another project that has the name of the ingress's stack. `ingress disable` would delete it.
-  package static func checkDeploy(ofStack name: String?, specs: [ServiceSpec], in transaction: StoreTransaction)
-    throws(WarrenError)
-  {
-    guard name == IngressProxy.stack, transaction.view.cluster?.ingress != nil else { return }
+  package static func checkDeploy(ofStack name: String?, specs: [ServiceSpec], in view: StoreView) throws(WarrenError) {
+    guard name == IngressProxy.stack, view.cluster?.ingress != nil else { return }
     if specs.contains(where: \.task.isIngressProxy) { return }
     throw WarrenError(
       .alreadyExists,

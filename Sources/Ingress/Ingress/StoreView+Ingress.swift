@@ -10,7 +10,7 @@ extension StoreView {
   /// The nodes with a proxy task that has not ended.
   package var ingressNodes: Set<NodeID> {
     guard let proxy = ingressProxy else { return [] }
-    return Set(tasks(ofService: proxy.id).filter { $0.isPlaced && !$0.status.state.isTerminal }.compactMap(\.nodeID))
+    return Set(placedTasks(of: proxy).compactMap(\.nodeID))
   }
 
   /// With the image and constraints that the proxy has now, for example after a rollback of its stack.
@@ -65,7 +65,7 @@ extension StoreView {
   /// What is wrong with the ingress as a whole.
   package var ingressProblems: [String] {
     guard cluster?.ingress != nil, let proxy = ingressProxy else { return [IngressHost.offProblem] }
-    let tasks = tasks(ofService: proxy.id).filter { $0.desiredState == .running }
+    let tasks = wantedTasks(of: proxy)
     let nodes = workers(matching: proxy.spec.task.placement.constraints).filter { $0.availability == .active }
     if nodes.isEmpty { return ["no active worker meets the proxy's constraints; see: warren ingress config"] }
     let faults = nodes.compactMap { node -> String? in

@@ -87,7 +87,8 @@ struct TraefikLabels {
   func mistake(in router: Router, defined: Set<String>) -> String? {
     if !router.isServed { return "\(router.prefix.quoted) names no entry point of the ingress; use websecure" }
     if router.rule.hasSingleQuotes { return "the rule of \(router.prefix.quoted) has single quotes; use backticks" }
-    if let missing = missingMiddlewares(of: router, defined: defined).first {
+    let named = Self.list(labels["\(router.prefix).middlewares"] ?? "")
+    if let missing = named.first(where: { !defined.contains(router.definition(of: $0, in: "middlewares")) }) {
       return "middleware \(missing.quoted) does not exist; define it in the labels of a service"
     }
     if let name = labels["\(router.prefix).service"], !name.hasSuffix("@internal"),
@@ -103,12 +104,6 @@ struct TraefikLabels {
       return parts.count > 4 && parts[2] == "routers" && !Self.routerOptions.contains(parts[4])
     }
     return unknown.min().map { "Traefik has no label \($0.quoted); correct its spelling" }
-  }
-
-  /// The middlewares that the router names and that are not among `defined`. Traefik disables such a router.
-  func missingMiddlewares(of router: Router, defined: Set<String>) -> [String] {
-    Self.list(labels["\(router.prefix).middlewares"] ?? "")
-      .filter { !defined.contains(router.definition(of: $0, in: "middlewares")) }
   }
 
   /// The port that the labels give for the router.

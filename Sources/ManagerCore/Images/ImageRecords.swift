@@ -21,9 +21,9 @@ package enum ImageRecords {
   }
 
   /// The node no longer has these loaded images. Removed nodes are dropped too, and a record goes with its last node.
-  package static func forgetImages(_ references: Set<String>, on node: NodeID, in transaction: inout StoreTransaction)
-    throws
-  {
+  package static func forgetImages(
+    _ references: Set<String>, on node: NodeID, in transaction: inout StoreTransaction
+  ) throws {
     for old in transaction.view.images {
       var record = old
       record.nodes = old.nodes.filter { transaction.view.node($0) != nil }

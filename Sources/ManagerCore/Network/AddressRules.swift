@@ -10,17 +10,16 @@ package enum AddressRules {
     if transaction.view.cluster?.range == nil {
       guard transaction.view.nodes.contains(where: { $0.description.underlay != nil }),
         let range = try? availableRange(in: transaction.view)
-      else {
-        return
-      }
+      else { return }
       try transaction.raiseFeatureLevel(to: .networks)
       guard var cluster = transaction.view.cluster else { return }
       (cluster.range, cluster.requestedRange) = (range, nil)
       try transaction.put(cluster)
     }
-    guard let range = transaction.view.cluster?.range else { return }
-    var allocator = AddressAllocator(range: range, nodes: transaction.view.nodes)
-    for stored in transaction.view.nodes.sorted(by: { $0.id < $1.id }) {
+    let view = transaction.view
+    guard let range = view.cluster?.range else { return }
+    var allocator = AddressAllocator(range: range, nodes: view.nodes)
+    for stored in view.nodes.sorted(by: { $0.id < $1.id }) {
       var node = stored
       allocator.admit(&node)
       if node.blocks != stored.blocks || node.relayLane != stored.relayLane { try transaction.put(node) }
@@ -31,17 +30,17 @@ package enum AddressRules {
   /// theirs too, as many as fit.
   /// - Returns: whether some of those are left.
   package static func assignAddresses(services: [ServiceID], in transaction: inout StoreTransaction) throws -> Bool {
-    guard let range = transaction.view.cluster?.range else { return false }
+    let view = transaction.view
+    guard let range = view.cluster?.range else { return false }
     var budget = TransactionBudget(bytes: maximumCommandSize / 8)
-    let needy = transaction.view.tasks.filter {
+    let needy = view.tasks.filter {
       $0.address == nil && $0.isPlaced && !$0.status.state.isTerminal && $0.spec.network != .none
     }
-    var allocator = AddressAllocator(range: range, nodes: transaction.view.nodes)
+    var allocator = AddressAllocator(range: range, nodes: view.nodes)
     for (id, tasks) in Dictionary(grouping: needy, by: \.nodeID) {
-      guard let stored = id.flatMap(transaction.view.node), !stored.blocks.isEmpty else { continue }
+      guard let stored = id.flatMap(view.node), !stored.blocks.isEmpty else { continue }
       var node = stored
-      var taken = Set(
-        transaction.view.tasks(onNode: node.id).filter { !$0.status.state.isTerminal }.compactMap(\.address))
+      var taken = Set(view.tasks(onNode: node.id).filter { !$0.status.state.isTerminal }.compactMap(\.address))
       for var task in tasks where transaction.hasChanged(task) || budget.take(task) {
         guard let address = allocator.address(for: task, on: &node, taken: taken) else { break }
         taken.insert(address)
@@ -53,9 +52,7 @@ package enum AddressRules {
     for id in services {
       guard var service = transaction.view.service(id), service.virtualIP == nil,
         let address = freeVirtualIP(for: id, in: transaction.view)
-      else {
-        continue
-      }
+      else { continue }
       guard budget.take(service) else { break }
       service.virtualIP = address
       try transaction.put(service)
@@ -67,7 +64,7 @@ package enum AddressRules {
   /// - Throws: `failedPrecondition` saying why the cluster network is off.
   package static func availableRange(in view: StoreView) throws(WarrenError) -> ClusterRange {
     if let range = view.cluster?.range { return range }
-    try FeatureLevel.networks.require(ofManagersAmong: view.nodes)
+    try view.require(.networks)
     return try AddressAllocator.chooseRange(requested: view.cluster?.requestedRange, nodes: view.nodes)
   }
 

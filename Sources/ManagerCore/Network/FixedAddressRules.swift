@@ -15,15 +15,13 @@ package enum FixedAddressRules {
     }
   }
 
-  private static func clash(of address: IPv4Address, besides id: ServiceID, in view: StoreView) throws(WarrenError)
-    -> String?
-  {
+  private static func clash(
+    of address: IPv4Address, besides id: ServiceID, in view: StoreView
+  ) throws(WarrenError) -> String? {
     let range = try AddressRules.availableRange(in: view)
     if range.subnet.contains(address) { return "it is in the cluster's range \(range)" }
-    if let node = view.nodes.first(where: { $0.description.underlay?.addresses.contains(address.description) == true }
-    ) {
-      return "node \(node.id) has it"
-    }
+    let node = view.nodes.first { $0.description.underlay?.addresses.contains(address.description) == true }
+    if let node { return "node \(node.id) has it" }
     let holder = view.services.first { $0.id != id && !$0.deleting && $0.spec.task.fixedAddresses.contains(address) }
     return holder.map { "service \($0.spec.name) has it" }
   }

@@ -1,17 +1,14 @@
 package import ClusterModel
 package import ClusterStore
-import Orchestration
 
 /// Keeps services consistent with the networks and mesh ports that they use.
 package enum NetworkRules {
   /// A new service with its virtual IP and its assigned ports.
-  package static func newService(id: ServiceID, spec: ServiceSpec, in transaction: StoreTransaction) throws
-    -> ClusterService
-  {
+  package static func newService(id: ServiceID, spec: ServiceSpec, in view: StoreView) throws -> ClusterService {
     var service = ClusterService(id: id, spec: spec)
-    service.spec.task = try PortAssignment.assigningPorts(of: spec.task, in: transaction.view)
-    service.virtualIP = AddressRules.freeVirtualIP(for: id, in: transaction.view)
-    if service.virtualIP == nil, let range = transaction.view.cluster?.range {
+    service.spec.task = try PortAssignment.assigningPorts(of: spec.task, in: view)
+    service.virtualIP = AddressRules.freeVirtualIP(for: id, in: view)
+    if service.virtualIP == nil, let range = view.cluster?.range {
       throw WarrenError(.resourceExhausted, "service \(spec.name) was not created; all virtual IPs of \(range) are taken; delete a service")
     }
     return service
@@ -21,9 +18,7 @@ package enum NetworkRules {
   /// - Throws: `notFound` for a network that does not exist, `alreadyExists` for a port that is taken.
   package static func bindNetworks(
     of template: TaskSpec, service: ServiceID, previous: TaskSpec? = nil, in transaction: inout StoreTransaction
-  )
-    throws
-  {
+  ) throws {
     if template.needsClusterNetwork { _ = try AddressRules.availableRange(in: transaction.view) }
     for attachment in template.networks where previous?.networks.contains(attachment) != true {
       var network = try transaction.view.findNetwork(attachment.name, orID: false)
@@ -44,7 +39,7 @@ package enum NetworkRules {
   /// - Throws: `alreadyExists` when the name is taken, `failedPrecondition` while the cluster network is off.
   package static func create(_ network: ClusterNetwork, in transaction: inout StoreTransaction) throws {
     _ = try AddressRules.availableRange(in: transaction.view)
-    if (try? transaction.view.findNetwork(network.name, orID: false)) != nil {
+    if transaction.view.contains(ObjectName(.network, network.name)) {
       throw WarrenError(.alreadyExists, "network \(network.name) exists already; use it, or choose another name")
     }
     try transaction.put(network)
@@ -75,9 +70,8 @@ extension StoreView {
   package func networkUsers() -> [String: [String]] {
     var users: [String: [String]] = [:]
     for service in services {
-      let previous = service.isRolling ? service.rollout.flatMap { service.template(of: $0.from) } : nil
       let live = tasksAndRuns(ofService: service.id).filter { !$0.status.state.isTerminal }.map(\.spec)
-      let templates = [service.spec.task] + [previous].compactMap(\.self) + live
+      let templates = service.templatesInUse + live
       for name in Set(templates.flatMap { $0.memberships.map(\.name) }) { users[name, default: []].append(service.spec.name) }
     }
     return users.mapValues { $0.sorted() }

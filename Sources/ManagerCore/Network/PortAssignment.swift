@@ -6,14 +6,13 @@ package enum PortAssignment {
   private static let assignedPorts: ClosedRange<UInt16> = 30000...32767
 
   /// The template with a host port for each port that asks for one: the one that it had, else one that no service has.
-  package static func assigningPorts(of template: TaskSpec, previous: TaskSpec? = nil, in view: StoreView)
-    throws(WarrenError) -> TaskSpec
-  {
+  package static func assigningPorts(
+    of template: TaskSpec, previous: TaskSpec? = nil, in view: StoreView
+  ) throws(WarrenError) -> TaskSpec {
     guard template.ports.contains(where: { $0.hostPort == 0 }) else { return template }
-    let taken = Set(
-      (view.services.flatMap { ([$0.spec.task] + $0.revisions.map(\.task)).flatMap(\.ports) } + template.ports).map(
-        \.hostPort))
-    var free = Self.assignedPorts.filter { !taken.contains($0) }[...]
+    let stored = view.services.flatMap { [$0.spec.task] + $0.revisions.map(\.task) }
+    let taken = Set((stored + [template]).flatMap(\.ports).map(\.hostPort))
+    var free = assignedPorts.filter { !taken.contains($0) }[...]
     let earlier = Dictionary(grouping: previous?.ports ?? [], by: \.containerPort)
     var done: [UInt16: [PublishedPort]] = [:]
     var result = template

@@ -33,6 +33,10 @@ package struct OperationContext: Sendable {
     try await store.update(in: term, body)
   }
 
+  package func advance(_ id: OperationID, _ change: (inout ClusterOperation) -> Void) async throws {
+    try await update { try $0.advance(id, change) }
+  }
+
   /// Also returns when the task is cancelled, or the store closes.
   package func wait(for id: OperationID, untilFinishedOr isReady: (ClusterOperation) -> Bool = { _ in false }) async {
     _ = await store.until([.operation]) { view in

@@ -7,9 +7,9 @@ package enum Operations {
   static let mostFinished = 50
 
   @discardableResult
-  package static func start(_ operation: ClusterOperation, in transaction: inout StoreTransaction) throws
-    -> OperationID
-  {
+  package static func start(
+    _ operation: ClusterOperation, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
     // Counted apart, so that a prune of many volumes does not push out the result of a failover.
     let finished = transaction.view.operations.filter { $0.isFinished && $0.isAwaited == operation.isAwaited }
       .sorted { $0.meta.version > $1.meta.version }
@@ -22,11 +22,7 @@ package enum Operations {
 
   /// A move or a switchover locks its volumes only after most of the copy.
   package static func requireNone(copying names: [String], in view: StoreView) throws(WarrenError) {
-    guard let other = view.operation(copying: names) else { return }
-    throw WarrenError(
-      .failedPrecondition,
-      "the \(other.title) is under way; nothing was changed; "
-        + "wait for it, or stop it with 'warren operation cancel \(other.id)'")
+    if let other = view.operation(copying: names) { throw other.busyError }
   }
 
   /// Does nothing once the operation has committed its effect.
@@ -80,6 +76,14 @@ package enum Operations {
     try release(&operation, &transaction)
     try transaction.put(operation)
     return true
+  }
+}
+
+extension ClusterOperation {
+  package var busyError: WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "the \(title) is under way; nothing was changed; wait for it, or stop it with 'warren operation cancel \(id)'")
   }
 }
 

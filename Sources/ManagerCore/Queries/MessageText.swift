@@ -3,8 +3,11 @@ import WarrenAPI
 
 extension Collection where Element: Comparable & CustomStringConvertible {
   /// Sorted, and short enough for a summary.
-  package var abridgedList: String {
-    sorted().prefix(8).map(\.description).joined(separator: ", ") + (count > 8 ? " and \(count - 8) more" : "")
+  package var abridgedList: String { abridged(to: 8) }
+
+  package func abridged(to limit: Int) -> String {
+    let shown = sorted().prefix(limit).map(\.description).joined(separator: ", ")
+    return count > limit ? "\(shown) and \(count - limit) more" : shown
   }
 }
 

@@ -1,13 +1,16 @@
 package import ClusterModel
 package import ClusterStore
+import Orchestration
 
 extension StoreView {
   /// Whether every manager can read what needs this level.
-  package func supports(_ level: FeatureLevel) -> Bool { (try? level.require(ofManagersAmong: nodes)) != nil }
+  package func supports(_ level: FeatureLevel) -> Bool { (try? require(level)) != nil }
+
+  package func require(_ level: FeatureLevel) throws(WarrenError) { try level.require(ofManagersAmong: nodes) }
 
   /// - Throws: `notFound`, or `failedPrecondition` while a manager is too old for stored stacks.
   package func findStack(_ name: String) throws(WarrenError) -> ClusterStack {
-    try FeatureLevel.operations.require(ofManagersAmong: nodes)
+    try require(.operations)
     if let stack = stack(name) { return stack }
     throw WarrenError(.notFound, "there is no stack \(name); see: warren stack list")
   }
@@ -15,6 +18,16 @@ extension StoreView {
   /// Sorted by name.
   package func services(ofStack name: String) -> [ClusterService] {
     services.filter { $0.spec.stack == name }.sorted { $0.spec.name < $1.spec.name }
+  }
+
+  /// Those of its slots that are meant to run.
+  package func wantedTasks(of service: ClusterService) -> [ClusterTask] {
+    tasks(ofService: service.id).filter { $0.desiredState == .running }
+  }
+
+  /// Those of its slots that have a node and have not ended.
+  package func placedTasks(of service: ClusterService) -> [ClusterTask] {
+    tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }
   }
 
   /// Oldest first.
@@ -29,7 +42,7 @@ extension StoreView {
     case .service: service(named: object.name) != nil
     case .network: (try? findNetwork(object.name, orID: false)) != nil
     case .volume: volume(named: object.name) != nil
-    case .secret, .config: object.secretKind.flatMap { secret($0, named: object.name) } != nil
+    case .secret, .config: secret(named: object) != nil
     }
   }
 

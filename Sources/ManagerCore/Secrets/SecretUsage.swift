@@ -9,6 +9,10 @@ extension StoreView {
     throw WarrenError(.notFound, "\(kind.noun) \(text.quoted) does not exist; see: warren \(kind) list")
   }
 
+  package func secret(named object: ObjectName) -> ClusterSecret? {
+    object.secretKind.flatMap { secret($0, named: object.name) }
+  }
+
   /// The cluster's login for the registry of this image.
   package func registryLogin(for image: String) -> ClusterSecret? {
     (try? ImageReference(image)).flatMap { secret(.registry, named: $0.loginName) }
@@ -22,8 +26,7 @@ package enum SecretUsage {
   package static func secretUsers(in view: StoreView) -> [SecretID: [String]] {
     var users: [SecretID: [String]] = [:]
     for service in view.services where !service.deleting {
-      let previous = service.isRolling ? service.rollout.flatMap { service.template(of: $0.from) } : nil
-      let templates = [service.spec.task] + [previous].compactMap(\.self) + liveTemplates(of: service, in: view)
+      let templates = service.templatesInUse + liveTemplates(of: service, in: view)
       for id in Set(templates.flatMap { $0.container.secretReferences.map(\.reference.secretID) }) {
         users[id, default: []].append(service.spec.name)
       }
@@ -52,5 +55,13 @@ package enum SecretUsage {
   /// The names of the certificates whose DNS provider needs the secret.
   package static func certificateNames(using secret: ClusterSecret, in view: StoreView) -> [String] {
     secret.kind == .secret ? view.certificates.filter { $0.dns?.secret == secret.name }.map(\.name) : []
+  }
+}
+
+extension ClusterService {
+  /// Its own, and the one that an unfinished rollout may return to.
+  var templatesInUse: [TaskSpec] {
+    guard isRolling, let rollout, let previous = template(of: rollout.from) else { return [spec.task] }
+    return [spec.task, previous]
   }
 }

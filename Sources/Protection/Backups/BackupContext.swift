@@ -17,7 +17,6 @@ package struct BackupContext: Sendable {
   let dataDirectory: String
   let logger: Logger
   let state: @Sendable () async throws -> Backup
-  var clock: any Clock<Duration> = .continuous
 
   /// - Parameter state: what `cluster backup` would write now.
   package init(

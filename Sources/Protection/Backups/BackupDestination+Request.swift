@@ -27,7 +27,7 @@ extension BackupDestination {
   }
 
   func validate(in view: StoreView) throws(WarrenError) {
-    try FeatureLevel.safeguards.require(ofManagersAmong: view.nodes)
+    try view.require(.safeguards)
     if let reason = name.whyNotServiceName {
       throw .invalid("the name \(name.quoted) is not valid", reason, "use letters, digits and hyphens")
     }

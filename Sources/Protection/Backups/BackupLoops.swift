@@ -49,7 +49,7 @@ package struct BackupLoops: Sendable {
     await withDiscardingTaskGroup { group in
       for node in Set(before.compactMap { store.view.volume(VolumeID($0.subject))?.nodeID }) {
         // Only workers of 0.3.0 are asked. Later ones report on their session.
-        guard store.view.node(node)?.description.featureLevel ?? .base < .verification else { continue }
+        guard store.view.featureLevel(of: node) < .verification else { continue }
         // The volumes of a node that does not answer become overdue.
         group.addTask { try? await collect(from: node, unchangedSince: before) }
       }
@@ -58,7 +58,7 @@ package struct BackupLoops: Sendable {
 
   /// - Parameter before: a record that has changed since has the result of a `backup run`, which may be newer.
   private func collect(from node: NodeID, unchangedSince before: StoreTable<BackupRecord>) async throws {
-    let records = try await withDeadline(Self.interval, clock: context.clock) {
+    let records = try await withDeadline(Self.interval, clock: loops.clock) {
       try await context.operations(on: node).backupRecords()
     }
     try await store.update(in: loops.term) { transaction in

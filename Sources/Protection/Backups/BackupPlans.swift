@@ -35,9 +35,7 @@ package enum BackupPlans {
   /// A node gets a destination's credentials only while it has something to back up there.
   /// A destination whose credentials cannot be opened is left out; the backup of the state reports that.
   package static func backupPlans(of node: NodeID, sealer: SecretSealer, in view: StoreView) -> [BackupPlan] {
-    guard !view.backupDestinations.isEmpty, view.node(node)?.description.featureLevel ?? .base >= .safeguards else {
-      return []
-    }
+    guard !view.backupDestinations.isEmpty, view.featureLevel(of: node) >= .safeguards else { return [] }
     let coverage = BackupCoverage(view, on: node)
     return view.backupDestinations.sorted { $0.id < $1.id }.compactMap { destination in
       let items = coverage.covered(by: destination).map(\.item)

@@ -7,24 +7,24 @@ package enum BackupRecords {
   /// Gives each covered volume a record, whose age tells when a first backup is overdue, and removes the others.
   /// It also notes in each volume the policy that its services give it.
   static func alignBackups(in transaction: inout StoreTransaction) throws {
+    let view = transaction.view
     let isUsed =
-      !transaction.view.backupDestinations.isEmpty || !transaction.view.backupRecords.isEmpty
-      || transaction.view.services.contains { !$0.spec.backups.isEmpty }
-      || transaction.view.volumes.contains { $0.inheritedBackup != nil }
+      !view.backupDestinations.isEmpty || !view.backupRecords.isEmpty
+      || view.services.contains { !$0.spec.backups.isEmpty } || view.volumes.contains { $0.inheritedBackup != nil }
     guard isUsed else { return }
-    let coverage = BackupCoverage(transaction.view)
+    let coverage = BackupCoverage(view)
     for entry in coverage.entries where entry.inherited != entry.item.volume.inheritedBackup {
       var volume = entry.item.volume
       volume.inheritedBackup = entry.inherited
       try transaction.put(volume)
     }
-    let wanted = transaction.view.backupDestinations.flatMap { destination in
+    let wanted = view.backupDestinations.flatMap { destination in
       let volumes = coverage.covered(by: destination).map(\.item.volume.id.rawValue)
       let others = [BackupRecord.state, BackupRecord.pruning, BackupRecord.check]
       return (volumes + others).map { BackupRecord($0, at: destination.id) }
     }
     let ids = Set(wanted.map(\.id))
-    for record in transaction.view.backupRecords where !ids.contains(record.id) { try transaction.remove(record) }
+    for record in view.backupRecords where !ids.contains(record.id) { try transaction.remove(record) }
     for record in wanted where transaction.view.backupRecords[record.id] == nil { try transaction.put(record) }
   }
 
@@ -53,9 +53,9 @@ package enum BackupRecords {
   }
 
   /// - Parameter policy: nil for what its services say, or the default.
-  package static func setBackupPolicy(_ policy: BackupPolicy?, of name: String, in transaction: inout StoreTransaction)
-    throws -> VolumeID
-  {
+  package static func setBackupPolicy(
+    _ policy: BackupPolicy?, of name: String, in transaction: inout StoreTransaction
+  ) throws -> VolumeID {
     var volume = try transaction.view.findVolume(name)
     try policy?.validate()
     if let policy, policy.method != .off, let obstacle = volume.obstacleToBackups {

@@ -4,9 +4,9 @@ package import ClusterStore
 /// What nodes report about their backups.
 package enum BackupReports {
   /// A node is believed only about the volumes that it holds. Storing a report twice changes nothing.
-  package static func store(_ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction)
-    throws
-  {
+  package static func store(
+    _ records: [BackupRecord], from node: NodeID, in transaction: inout StoreTransaction
+  ) throws {
     let own = records.filter { transaction.view.volume(VolumeID($0.subject))?.nodeID == node }
     // A node may get its plan before the records exist, and does not repeat an acknowledged report.
     if own.contains(where: { transaction.view.backupRecords[$0.id] == nil }) {

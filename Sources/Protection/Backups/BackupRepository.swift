@@ -1,7 +1,6 @@
 package import ClusterModel
 import ClusterStore
 import Logging
-import Orchestration
 import Restic
 import WarrenAPI
 

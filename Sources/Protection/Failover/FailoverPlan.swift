@@ -88,23 +88,24 @@ package struct FailoverPlan: Sendable {
 
   /// Unless it is a switchover, this also commits the intent to promote, which ends the primary's lease.
   /// - Returns: the failover that is under way, if there is one.
-  package static func start(_ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction) throws
-    -> OperationID
-  {
-    if let running = transaction.view.unfinishedFailover(of: StandbyGroupID(request.group)) { return running.id }
-    let plan = try FailoverPlan(request, in: transaction.view)
+  package static func start(
+    _ request: FailoverRequest, of name: String, in transaction: inout StoreTransaction
+  ) throws -> OperationID {
+    let view = transaction.view
+    if let running = view.unfinishedFailover(of: StandbyGroupID(request.group)) { return running.id }
+    let plan = try FailoverPlan(request, in: view)
     var operation = ClusterOperation(id: .random(), .failOver(request), subject: name)
     operation.targetNode = plan.target
     operation.volumes = plan.volumes.map(\.name)
     var group = plan.group
     if plan.isSwitchover {
       for volume in plan.volumes { try volume.requireUnlocked() }
-      try VolumeLocks.requireNoRun(using: plan.volumes, toBe: "switched over", in: transaction.view)
-      try Operations.requireNone(copying: operation.volumes, in: transaction.view)
+      try VolumeLocks.requireNoRun(using: plan.volumes, toBe: "switched over", in: view)
+      try Operations.requireNone(copying: operation.volumes, in: view)
     } else {
       group.promotion = StandbyGroup.Promotion(operation: operation.id)
     }
-    if let primary = transaction.view.node(group.primary) { try transaction.check(primary) }
+    if let primary = view.node(group.primary) { try transaction.check(primary) }
     try transaction.put(group)
     return try Operations.start(operation, in: &transaction)
   }

@@ -35,9 +35,9 @@ package struct FailoverRunner {
   }
 
   /// Lets the primary have its lease again, after a failover that did not switch.
-  package static func withdrawPromotion(of operation: inout ClusterOperation, in transaction: inout StoreTransaction)
-    throws
-  {
+  package static func withdrawPromotion(
+    of operation: inout ClusterOperation, in transaction: inout StoreTransaction
+  ) throws {
     guard operation.isPromotion else { return }
     for var group in transaction.view.standbyGroups where group.promotion?.operation == operation.id {
       group.promotion = nil
@@ -55,12 +55,10 @@ package struct FailoverRunner {
 
   private func switchOver() async throws {
     let plan = try FailoverPlan(request, in: store.view)
-    try await context.update { transaction in
-      try transaction.advance(id) {
-        $0.step = .copying
-        $0.attempts += 1
-        $0.targetNode = plan.target
-      }
+    try await context.advance(id) {
+      $0.step = .copying
+      $0.attempts += 1
+      $0.targetNode = plan.target
     }
     do {
       try await switchOver(plan)

@@ -73,18 +73,16 @@ package struct BackupRestorer {
     let locations = plan.items.map {
       DataLocation(node: $0.node, dataID: VolumeID.random().rawValue, volume: $0.record.name)
     }
-    try await context.update { transaction in
-      try transaction.advance(id) { operation in
-        operation.step = .copying
-        operation.attempts += 1
-        operation.volumes = locations.map(\.volume)
-        operation.targetNode = locations.first?.node
-        for (item, location) in zip(plan.items, locations) {
-          if item.record.hostPath == nil {
-            operation.copies.append(location)
-          } else {
-            operation.changeRestoredPaths { $0.staged.append(location) }
-          }
+    try await context.advance(id) { operation in
+      operation.step = .copying
+      operation.attempts += 1
+      operation.volumes = locations.map(\.volume)
+      operation.targetNode = locations.first?.node
+      for (item, location) in zip(plan.items, locations) {
+        if item.record.hostPath == nil {
+          operation.copies.append(location)
+        } else {
+          operation.changeRestoredPaths { $0.staged.append(location) }
         }
       }
     }

@@ -37,15 +37,13 @@ struct LostDataRestorer {
       try await context.settlePaths(of: id)
       try await context.collectGarbage(of: id)
     }
-    try await context.update { transaction in
-      try transaction.advance(id) { operation in
-        operation.step = .cleaningUp
-        operation.findings += listing.warnings
-        let missing = operation.findings.filter { $0.kind == .dataMissing }.map(\.text)
-        guard let first = missing.first else { return }
-        let more = missing.count > 1 ? " (and \(missing.count - 1) more; see: warren backup restore --lost)" : ""
-        operation.failure = .init(WarrenError(.failedPrecondition, "not all data is back; \(first)\(more)"))
-      }
+    try await context.advance(id) { operation in
+      operation.step = .cleaningUp
+      operation.findings += listing.warnings
+      let missing = operation.findings.filter { $0.kind == .dataMissing }.map(\.text)
+      guard let first = missing.first else { return }
+      let more = missing.count > 1 ? " (and \(missing.count - 1) more; see: warren backup restore --lost)" : ""
+      operation.failure = .init(WarrenError(.failedPrecondition, "not all data is back; \(first)\(more)"))
     }
   }
 

@@ -3,7 +3,6 @@ package import ClusterStore
 import DataRules
 import ManagerCore
 import Orchestration
-import WarrenAPI
 
 /// Which snapshots replace which data, and on which nodes. Pure.
 package struct RestorePlan: Sendable {

@@ -17,11 +17,7 @@ package enum RestoreSteps {
     for running in transaction.view.operations where running.kind == .restoreBackup && !running.isFinished {
       let isSameSubject = running.subject == operation.subject
       if running.restore == operation.restore || isSameSubject && request == RestoreRequest(.lost) { return running.id }
-      guard isSameSubject || running.volumes.contains(where: operation.volumes.contains) else { continue }
-      throw WarrenError(
-        .failedPrecondition,
-        "the \(running.title) is under way; nothing was changed; "
-          + "wait for it, or stop it with 'warren operation cancel \(running.id)'")
+      if isSameSubject || running.volumes.contains(where: operation.volumes.contains) { throw running.busyError }
     }
     return try Operations.start(operation, in: &transaction)
   }
@@ -30,13 +26,11 @@ package enum RestoreSteps {
   /// - Returns: false when it has to wait for a run or for another lock.
   static func stopUsers(
     of plan: RestorePlan, for id: OperationID, term: UInt64, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws
-    -> Bool
-  {
-    let records = try plan.items.compactMap { try currentRecord(of: $0, in: transaction) }
-    let tasks = tasks(affectedBy: plan, in: transaction.view)
-    let isBusy =
-      records.contains { $0.transfer != nil } || tasks.contains { $0.run != nil && transaction.view.isReady($0.nodeID) }
+  ) throws -> Bool {
+    let view = transaction.view
+    let records = try plan.items.compactMap { try currentRecord(of: $0, in: view) }
+    let tasks = tasks(affectedBy: plan, in: view)
+    let isBusy = records.contains { $0.transfer != nil } || tasks.contains { $0.run != nil && view.isReady($0.nodeID) }
     if isBusy { return false }
     try transaction.advance(id) { $0.step = .stopping }
     try VolumeRecords.stop(tasks, now: now, in: &transaction)
@@ -56,7 +50,7 @@ package enum RestoreSteps {
     in transaction: inout StoreTransaction
   ) throws {
     var replaced: [DataLocation] = []
-    let stored = try plan.items.map { try currentRecord(of: $0, in: transaction) }
+    let stored = try plan.items.map { try currentRecord(of: $0, in: transaction.view) }
     for (index, item) in plan.items.enumerated() {
       if item.record.hostPath != nil {
         try DataRelocation.settle(path: item.record, on: item.node, now: now, in: &transaction)
@@ -95,11 +89,11 @@ package enum RestoreSteps {
 
   /// Nil for a volume that is still to be made.
   /// - Throws: when another command has given it other data since the plan.
-  private static func currentRecord(of item: RestorePlan.Item, in transaction: StoreTransaction) throws(WarrenError)
-    -> ClusterVolume?
-  {
+  private static func currentRecord(
+    of item: RestorePlan.Item, in view: StoreView
+  ) throws(WarrenError) -> ClusterVolume? {
     let planned = item.record
-    let record = transaction.view.volume(planned.id) ?? transaction.view.volume(named: planned.name)
+    let record = view.volume(planned.id) ?? view.volume(named: planned.name)
     if record == nil, planned.meta.version == 0 { return nil }
     let hasReturned = planned.hold == .lost && record?.hold != .lost
     if let record, !hasReturned, record.dataID == planned.dataID, [planned.nodeID, item.node].contains(record.nodeID) {

@@ -2,8 +2,6 @@ import ClusterModel
 import ClusterStore
 import DataRules
 import ManagerCore
-import SwiftProtobuf
-import WarrenAPI
 
 /// Matches snapshots with records, and chooses those to restore. Pure.
 ///
@@ -114,13 +112,12 @@ struct SnapshotChoice {
 
 extension BackupSnapshot {
   /// As the value of `--at`, it selects this snapshot.
-  var timeText: String { Timestamp(seconds: time.wire.seconds).wire.rfc3339 }
+  var timeText: String { time.inWholeSeconds }
 
   fileprivate func isOf(_ record: ClusterVolume) -> Bool {
     if volumeID == record.id || name == record.backupName { return true }
     // A slot's anonymous volume gets another name each time that it is made.
-    guard let owner = volume?.owner, let current = record.owner, current.isCurrent else { return false }
-    return current.isSameMount(as: owner) && (owner.slot > 0 || node == record.nodeID)
+    return volume?.owner.map { record.isCurrent(for: $0, on: node) } ?? false
   }
 }
 

@@ -24,9 +24,9 @@ package struct StandbyStatus {
   /// Why a failover would not work as the user has set it.
   package private(set) var failoverObstacle: String?
 
-  package static func all(in view: StoreView, reports: [StandbyGroupID: ReplicaReport], now: Timestamp)
-    -> [StandbyStatus]
-  {
+  package static func all(
+    in view: StoreView, reports: [StandbyGroupID: ReplicaReport], now: Timestamp
+  ) -> [StandbyStatus] {
     if view.standbyGroups.isEmpty { return [] }
     let graph = DataGraph(view)
     return view.standbyGroups.filter { $0.move == nil }.map { Self($0, reports[$0.id], graph, view, now: now) }

@@ -8,12 +8,8 @@ import ServiceLifecycle
 
 /// The orchestrator and the scheduler at work: they wake when the store changes, and by a timer only where a back-off ends.
 package actor ControlLoops: Service {
-  private let store: ClusterStore
-  private let term: UInt64?
-  private let clock: any Clock<Duration>
+  private let context: LoopContext
   private let now: @Sendable () -> Timestamp
-  private let newID: @Sendable () -> TaskID
-  private let logger: Logger
   /// Only records failures: the agenda retries each service by itself, so that one delays no other.
   private let loop: LeaderLoop
   private let duration = Timer(label: "warren_reconcile_duration_seconds")
@@ -33,18 +29,12 @@ package actor ControlLoops: Service {
   /// - Parameters:
   ///   - term: the leadership that this serves; nil where there is but one.
   ///   - clock: for waiting; it must go at the pace of `now`.
-  ///   - newID: makes the ids of new tasks.
   package init(
-    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous, now: @escaping @Sendable () -> Timestamp,
-    newID: @escaping @Sendable () -> TaskID = { .random() }, failures: LoopFailures = LoopFailures(), logger: Logger
+    store: ClusterStore, term: UInt64? = nil, clock: any Clock<Duration> = .continuous,
+    now: @escaping @Sendable () -> Timestamp, failures: LoopFailures = LoopFailures(), logger: Logger
   ) {
-    self.store = store
-    self.term = term
-    self.clock = clock
     self.now = now
-    self.newID = newID
-    self.logger = logger
-    let context = LoopContext(store: store, term: term, clock: clock, failures: failures, logger: logger)
+    context = LoopContext(store: store, term: term, clock: clock, failures: failures, logger: logger)
     loop = LeaderLoop("schedule-tasks", in: context)
   }
 
@@ -57,7 +47,7 @@ package actor ControlLoops: Service {
         for await _ in signals {
           let worked = await work()
           if let delay = startTimer() {
-            group.addTask { [clock] in
+            group.addTask { [clock = context.clock] in
               try? await clock.sleep(for: delay)
               await self.timerEnded()
               signal.yield()
@@ -76,7 +66,7 @@ package actor ControlLoops: Service {
 
   private func followStore(_ signal: AsyncStream<Void>.Continuation) async {
     while !Task.isCancelled {
-      let (view, changes) = store.watch(.matching(\.concernsControlLoops))
+      let (view, changes) = context.store.watch(.matching(\.concernsControlLoops))
       agenda.begin(with: view.nodes, view.services)
       _ = consume view
       signal.yield()
@@ -89,7 +79,7 @@ package actor ControlLoops: Service {
         }
       } catch {
         // This reader fell behind, or the state was replaced: look at everything again.
-        logger.warning("loops.restarted", metadata: ["reason": "\(error)"])
+        context.logger.warning("loops.restarted", metadata: ["reason": "\(error)"])
       }
     }
   }
@@ -97,7 +87,7 @@ package actor ControlLoops: Service {
   /// Does what is due. What cannot be stored now is tried again later.
   /// - Returns: how long that took; nil when nothing was due.
   private func work() async -> Duration? {
-    let (services, placement) = agenda.take(now: now()) { store.view.services.map(\.id) }
+    let (services, placement) = agenda.take(now: now()) { context.store.view.services.map(\.id) }
     if services.isEmpty, !placement { return nil }
     let start = ContinuousClock.now
     do {
@@ -121,8 +111,8 @@ package actor ControlLoops: Service {
     var rest = services
     var placement = placement
     while true {
-      let reconciler = Reconciler(now: now(), newID: newID, budget: TransactionBudget())
-      let outcome = try await store.update(in: term) { transaction in
+      let reconciler = Reconciler(now: now(), newID: { .random() }, budget: TransactionBudget())
+      let outcome = try await context.store.update(in: context.term) { transaction in
         try AddressRules.admitNodesToNetwork(in: &transaction)
         var outcome = try reconciler.run(rest, placement: placement, in: &transaction)
         if try AddressRules.assignAddresses(services: services, in: &transaction) { outcome.hasMore = true }

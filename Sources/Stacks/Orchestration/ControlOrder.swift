@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import DataRules
+import ManagerCore
 import Orchestration
 
 /// Services stop before those that they start after, and start after them.
@@ -12,7 +13,7 @@ enum ControlOrder {
         $0.control.isStopped && $0.spec.startsAfter.contains(name) && isChanging($0, in: view)
       }
     }
-    let used = view.tasks(ofService: service.id).filter { $0.desiredState == .running }.flatMap(\.volumeIDs)
+    let used = view.wantedTasks(of: service).flatMap(\.volumeIDs)
     if used.contains(where: { view.volume($0)?.transfer != nil }) { return false }
     return service.spec.startsAfter.allSatisfy { name in
       guard let other = view.service(named: name), !other.deleting, !other.control.isStopped else { return true }

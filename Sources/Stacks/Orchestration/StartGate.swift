@@ -50,9 +50,9 @@ package enum StartGate {
   }
 
   /// An update waits only for a dependency that is being created or updated too, or whose update has failed.
-  private static func isReady(_ other: ClusterService, for service: ClusterService, as name: String, in view: StoreView)
-    -> Bool
-  {
+  private static func isReady(
+    _ other: ClusterService, for service: ClusterService, as name: String, in view: StoreView
+  ) -> Bool {
     let isUpdating = other.rollout.map { $0.state == .running || $0.isPausedByFailure } ?? false
     let isChanging = service.spec.task.followsCompose && (other.waitsToStart || isUpdating)
     guard service.waitsToStart || isChanging else { return true }
@@ -68,7 +68,7 @@ package enum StartGate {
   static func hasStarted(_ service: ClusterService, in view: StoreView, counts: (ClusterTask) -> Bool) -> Bool {
     if service.waitsToStart { return false }
     if service.spec.schedule != nil { return true }
-    let wanted = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let wanted = view.wantedTasks(of: service)
     switch service.spec.mode {
     case .replicated(let replicas):
       // Of a node that is down nobody knows whether it runs anything.
@@ -84,9 +84,7 @@ package enum StartGate {
   static func hasCompleted(_ service: ClusterService, in view: StoreView) -> Bool {
     // Nothing waits for a scheduled job, whose next run may be a month away.
     if service.spec.schedule != nil { return true }
-    let done = view.tasks(ofService: service.id).filter {
-      $0.desiredState == .running && $0.revision == service.revision
-    }
+    let done = view.wantedTasks(of: service).filter { $0.revision == service.revision }
     return !service.waitsToStart && done.count >= service.spec.mode.replicas ?? 1
       && done.allSatisfy { $0.status.state == .complete }
   }

@@ -1,6 +1,5 @@
 package import ClusterModel
 package import ClusterStore
-import Consensus
 import Orchestration
 
 extension StoreTransaction: ReconcilerTransaction {

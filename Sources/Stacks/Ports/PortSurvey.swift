@@ -1,4 +1,5 @@
 package import ClusterModel
+import ManagerCore
 
 /// Has the nodes try each other's second ports, before first ports are yielded.
 package struct PortSurvey: Sendable {
@@ -83,7 +84,6 @@ package struct PortSurvey: Sendable {
   }
 
   private static func list(_ items: [some CustomStringConvertible]) -> String {
-    let all = Set(items.map(\.description)).sorted()
-    return all.prefix(10).joined(separator: ", ") + (all.count > 10 ? " and \(all.count - 10) more" : "")
+    Set(items.map(\.description)).abridged(to: 10)
   }
 }

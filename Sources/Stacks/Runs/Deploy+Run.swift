@@ -23,7 +23,7 @@ extension Deploy {
       try transaction.view.stack(stack)?.requireDeployable()
       _ = try resources.checkOwners(forStack: stack, in: transaction.view)
     }
-    var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
+    var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = deployed == nil
     var services = services
     if let deployed { services[0].spec.standbys = deployed.spec.standbys }

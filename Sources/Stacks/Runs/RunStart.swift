@@ -2,7 +2,6 @@ package import ClusterModel
 package import ClusterStore
 import DataRules
 import ManagerCore
-import Orchestration
 import WarrenAPI
 package import WarrenProto
 
@@ -94,7 +93,7 @@ package struct RunStart: Sendable {
 
   /// The client's machine if it names paths or ports. Otherwise the node of the first task, which has the image.
   private func preferredNode(for service: ClusterService, in view: StoreView) -> NodeID? {
-    let tasks = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let tasks = view.wantedTasks(of: service)
     let running = tasks.sorted { ($0.slot, $0.nodeID ?? "") < ($1.slot, $1.nodeID ?? "") }.compactMap(\.nodeID)
     let local = [NodeID(request.localNodeID)]
     let isLocal = request.servicePorts || !ports.isEmpty || overrides.mounts.contains { $0.kind == .bind }

@@ -6,12 +6,11 @@ package enum AwaitedJobs {
   /// Makes the service's revision wait for its jobs as they are now. Call it when the whole deploy has been applied.
   /// - Parameter isUpdated: the deploy gave it this revision. Otherwise a revision that has run waits for nothing.
   static func bindJobs(of id: ServiceID, isUpdated: Bool, in transaction: inout StoreTransaction) throws {
-    guard let old = transaction.view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
+    let view = transaction.view
+    guard let old = view.service(id), isUpdated || old.waitsToStart || old.awaitsJobs else { return }
     var service = old
-    service.setAwaitedJobs(
-      jobs(before: service, in: transaction.view).filter {
-        !$0.deleting && !StartGate.hasCompleted($0, in: transaction.view)
-      })
+    let open = jobs(before: service, in: view).filter { !$0.deleting && !StartGate.hasCompleted($0, in: view) }
+    service.setAwaitedJobs(open)
     if Set(service.awaitedJobs) != Set(old.awaitedJobs) { try transaction.put(service) }
   }
 
@@ -33,7 +32,7 @@ package enum AwaitedJobs {
   }
 
   /// Also those of the services that it starts after: a worker that only names the web service needs its migration too.
-  fileprivate static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
+  private static func jobs(before service: ClusterService, in view: StoreView) -> [ClusterService] {
     var names: Set<String> = []
     var seen: Set<ServiceID> = [service.id]
     var open = [service]

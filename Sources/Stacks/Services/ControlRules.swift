@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import DataRules
 import ManagerCore
 import OCI
 import Orchestration
@@ -14,7 +15,7 @@ package enum ControlRules {
     var service = old
     try service.requireChangeable()
     service.request(action, grace: grace)
-    for task in transaction.view.tasks(ofService: service.id) where task.desiredState == .running {
+    for task in transaction.view.wantedTasks(of: service) {
       let node = task.nodeID.flatMap(transaction.view.node)
       if let node, node.description.featureLevel < .commands, action != .start {
         throw WarrenError(
@@ -36,15 +37,14 @@ package enum ControlRules {
 
   /// A deploy retries what has failed, and starts a server again that has exited with 0. A job that has succeeded
   /// runs again only when it changes.
-  static func startEndedTasks(of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction)
-    throws
-  {
+  static func startEndedTasks(
+    of service: ClusterService, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
     let spec = service.spec
     let isJob =
       !spec.task.followsCompose || spec.task.restart.condition == .none
       || transaction.view.services.contains { $0.spec.startsAfterCompletion.contains(spec.name) }
-    for task in transaction.view.tasks(ofService: service.id)
-    where task.desiredState == .running && !service.isRolling {
+    for task in transaction.view.wantedTasks(of: service) where !service.isRolling {
       if task.status.state == .failed || task.status.state == .complete && !isJob {
         try runAgain(task, now: now, in: &transaction)
       }
@@ -53,10 +53,7 @@ package enum ControlRules {
 
   /// A task that has ended never runs again, so its slot gets a new one.
   private static func runAgain(_ ended: ClusterTask, now: Timestamp, in transaction: inout StoreTransaction) throws {
-    var task = ended
-    task.desiredState = .shutdown
-    task.retiredAt = now
-    try transaction.put(task)
+    try VolumeRecords.stop([ended], now: now, in: &transaction)
   }
 
   /// An archive has replaced an image. The next deploy of a stack that runs it takes the new one, as after a pull.

@@ -12,13 +12,13 @@ package enum Rebalancing {
   package static func rebalance(now: Timestamp, in transaction: inout StoreTransaction) throws -> [Warren_V1_TaskMove] {
     let moves = moves(among: Array(transaction.view.nodes), now: now, in: transaction.view)
     for var task in moves.map(\.task) {
-      task.revision = Self.surplusRevision
+      task.revision = surplusRevision
       try transaction.put(task)
     }
     for var service in Set(moves.map(\.task.serviceID)).sorted().compactMap(transaction.view.service) {
       service.rollout = Rollout(.update, from: service.rollout?.from ?? service.revision, to: service.revision, at: now)
       service.rollout?.isRebalance = true
-      service.imageDigests[Self.surplusRevision] = service.imageDigests[service.revision]
+      service.imageDigests[surplusRevision] = service.imageDigests[service.revision]
       try transaction.put(service)
     }
     return moves.map { move in
@@ -44,7 +44,7 @@ package enum Rebalancing {
     return "running tasks stay where they are; on a manager, 'warren node rebalance' moves \(count) of them here"
   }
 
-  fileprivate static func moves(among nodes: [ClusterNode], now: Timestamp, in view: StoreView) -> [Rebalancer.Move] {
+  private static func moves(among nodes: [ClusterNode], now: Timestamp, in view: StoreView) -> [Rebalancer.Move] {
     Rebalancer.moves(services: Array(view.services), tasks: Array(view.tasks), nodes: nodes, now: now)
   }
 }

@@ -25,7 +25,7 @@ package enum SecretRules {
           "version \(reference.version) of \(use.kind.noun) \(reference.name) has been deleted; nothing was changed; "
             + "use the current one with 'warren service update'")
       }
-      if use == .environment { try Self.checkEnvironment(secret, value) }
+      if use == .environment { try checkEnvironment(secret, value) }
       secret.bindings += 1
       try transaction.put(secret)
     }
@@ -35,11 +35,12 @@ package enum SecretRules {
   /// Stores a secret with the value of its current version, if that is new, and drops the versions that are unused.
   /// - Throws: `failedPrecondition` when a service uses it as an environment variable, and no longer could.
   package static func put(_ secret: ClusterSecret, value: SecretValue?, in transaction: inout StoreTransaction) throws {
-    let retained = SecretUsage.retainedValues(in: transaction.view)
-    if let current = value ?? transaction.view.secretValue(secret.currentValue) {
-      for service in transaction.view.services
+    let view = transaction.view
+    let retained = SecretUsage.retainedValues(in: view)
+    if let current = value ?? view.secretValue(secret.currentValue) {
+      for service in view.services
       where !service.deleting && service.spec.task.container.secretEnv.contains(where: { $0.secretID == secret.id }) {
-        do { try Self.checkEnvironment(secret, current) } catch {
+        do { try checkEnvironment(secret, current) } catch {
           throw WarrenError(error.code, "service \(service.spec.name): \(error.message)")
         }
       }
@@ -54,9 +55,7 @@ package enum SecretRules {
   /// - Returns: the services that it changed; none when there are no more.
   package static func rollOut(
     _ id: SecretID, skipping done: Set<ServiceID>, now: Timestamp, in transaction: inout StoreTransaction
-  ) throws
-    -> [ServiceID]
-  {
+  ) throws -> [ServiceID] {
     guard let secret = transaction.view.secret(id) else { return [] }
     // Leaves room for a new value in the same transaction.
     var budget = TransactionBudget(bytes: maximumCommandSize - ClusterSecret.Kind.config.maximumBytes - (64 << 10))
@@ -105,12 +104,11 @@ package enum SecretRules {
 
   static func removeUnusedValues(among ids: [SecretValue.ID], in transaction: inout StoreTransaction) throws {
     if ids.isEmpty { return }
-    let retained = SecretUsage.retainedValues(in: transaction.view)
-    let deployed = SecretUsage.valuesOfDeploys(in: transaction.view)
-    for value in Set(ids).compactMap(transaction.view.secretValue) where !deployed.contains(value.id) {
-      let isUsed = transaction.view.secret(value.secret).map {
-        $0.currentValue == value.id || retained.contains(value.id)
-      }
+    let view = transaction.view
+    let retained = SecretUsage.retainedValues(in: view)
+    let deployed = SecretUsage.valuesOfDeploys(in: view)
+    for value in Set(ids).compactMap(view.secretValue) where !deployed.contains(value.id) {
+      let isUsed = view.secret(value.secret).map { $0.currentValue == value.id || retained.contains(value.id) }
       if isUsed != true { try transaction.remove(value) }
     }
   }

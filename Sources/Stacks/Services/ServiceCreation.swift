@@ -6,11 +6,11 @@ import Orchestration
 
 package enum ServiceCreation {
   /// Stores a new service, with its addresses, ports and the current versions of its secrets.
-  package static func createService(id: ServiceID, spec: ServiceSpec, in transaction: inout StoreTransaction) throws
-    -> ClusterService
-  {
+  package static func createService(
+    id: ServiceID, spec: ServiceSpec, in transaction: inout StoreTransaction
+  ) throws -> ClusterService {
     if let other = transaction.view.service(named: spec.name) { throw other.nameIsTaken }
-    var service = try NetworkRules.newService(id: id, spec: spec, in: transaction)
+    var service = try NetworkRules.newService(id: id, spec: spec, in: transaction.view)
     try NetworkRules.bindNetworks(of: service.spec.task, service: id, in: &transaction)
     service.spec.task = try SecretRules.bindSecrets(of: service.spec.task, in: &transaction)
     try transaction.put(service)

@@ -80,8 +80,11 @@ package struct ServiceUpdate: Sendable {
       if spec.name.lowercased() != name.lowercased() {
         throw WarrenError(.invalidArgument, "service \(name) cannot be renamed to \(spec.name); tasks carry the name; create a new service instead")
       }
-      if case (.replicated, .global) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
-      if case (.global, .replicated) = (old.spec.mode, spec.mode) { throw Self.modeChange(of: name) }
+      if (old.spec.mode == .global) != (spec.mode == .global) {
+        throw WarrenError.invalid(
+          "the mode of service \(name) cannot be changed", "its tasks are placed by it",
+          "delete the service and create it anew")
+      }
       if !isDeclared, old.spec.schedule == nil, spec.schedule != nil {
         throw WarrenError(
           .invalidArgument,
@@ -126,14 +129,8 @@ package struct ServiceUpdate: Sendable {
     // A migration of 0.2.0 must not run again only because this version reads its file with other defaults.
     guard old.spec.stack != nil, !stored.followsCompose, old.spec.mode.replicas != 0,
       StartGate.hasCompleted(old, in: view)
-    else {
-      return false
-    }
+    else { return false }
     return template.withoutComposeDefaults.means(stored.withoutComposeDefaults)
-  }
-
-  private static func modeChange(of name: String) -> WarrenError {
-    WarrenError(.invalidArgument, "the mode of service \(name) cannot be changed; its tasks are placed by it; delete the service and create it anew")
   }
 }
 

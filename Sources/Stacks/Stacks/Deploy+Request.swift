@@ -18,12 +18,11 @@ extension Deploy {
     }
     let changes = intent?.servicesInScope ?? request.changes
     if changes.isEmpty {
-      throw WarrenError(.invalidArgument, "no service is given; there is nothing to apply; give one at least")
+      throw .invalid("no service is given", "there is nothing to apply", "give one at least")
     }
     if changes.count > Self.mostServices {
-      throw WarrenError(
-        .invalidArgument,
-        "\(changes.count) services are too many; at most \(Self.mostServices) are applied at once; apply fewer")
+      throw .invalid(
+        "\(changes.count) services are too many", "at most \(Self.mostServices) are applied at once", "apply fewer")
     }
     var names: Set<String> = []
     for change in changes {
@@ -32,8 +31,7 @@ extension Deploy {
         throw WarrenError(error.code, "service \(spec.name.quoted): \(error.message)")
       }
       if !names.insert(spec.name.lowercased()).inserted {
-        throw WarrenError(
-          .invalidArgument, "service \(spec.name) is given twice; it can be only one of them; leave one out")
+        throw .invalid("service \(spec.name) is given twice", "it can be only one of them", "leave one out")
       }
       var service = Service(spec: spec, version: change.version, newID: newID(), position: change.position)
       for mount in change.relativeMounts { service.relativeMounts.append(try RelativeMount(mount, of: spec)) }

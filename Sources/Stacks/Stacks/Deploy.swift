@@ -82,15 +82,16 @@ package struct Deploy: Sendable {
 
   /// The paths that the nodes have to be asked about first; nil when they need not be asked.
   package func pathsToSurvey(in view: StoreView) -> Set<String>? {
-    DataSurvey.pathsToSurvey(for: services.map(\.spec), in: view)?.union(resources.volumes.compactMap(\.hostPath))
+    DataSurvey.pathsToSurvey(for: specs, in: view)?.union(resources.volumes.compactMap(\.hostPath))
   }
 
-  func localWorker(in view: StoreView) -> NodeID? {
-    localNode.flatMap(view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+  func dataPlan(in view: StoreView, _ context: Context) -> DataPlan {
+    let worker = localNode.flatMap(view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+    return DataPlan(survey: context.survey, localNode: worker, now: context.now)
   }
 
   package func apply(to transaction: inout StoreTransaction, _ context: Context) throws -> Outcome {
-    var plan = DataPlan(survey: context.survey, localNode: localWorker(in: transaction.view), now: context.now)
+    var plan = dataPlan(in: transaction.view, context)
     plan.remakesPaths = restores == nil
     for service in services.compactMap({ transaction.view.service(named: $0.spec.name) }) {
       if !service.spec.task.container.mounts.isEmpty { try DataAdoption.adoptData(of: service.id, in: &transaction) }
@@ -102,7 +103,7 @@ package struct Deploy: Sendable {
     }
     var relative = RelativePaths(plan: plan)
     if services.contains(where: { !$0.relativeMounts.isEmpty }) {
-      try FeatureLevel.dataRecords.require(ofManagersAmong: transaction.view.nodes)
+      try transaction.view.require(.dataRecords)
       try relative.resolve(&deploy.services, in: &transaction)
     }
     deploy.resources.copies = relative.resolved.compactMap { transaction.view.volume($0.record)?.name }
@@ -120,14 +121,14 @@ package struct Deploy: Sendable {
   private func applyResolved(
     to transaction: inout StoreTransaction, _ plan: DataPlan, _ context: Context
   ) throws -> Outcome {
-    try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction)
+    try IngressRules.checkDeploy(ofStack: stack, specs: specs, in: transaction.view)
     // While a manager is too old for stored stacks, a stack is only its label.
     let isStored = transaction.view.supports(.operations)
-    if let stack, isStored { try StackRecords.prepareDeploy(ofStack: stack, in: &transaction) }
-    var outcome = Outcome()
-    if let stack, isStored, restores == nil {
-      try StackRecords.reclaim(resources.ownNames, forStack: stack, in: &transaction)
+    if let stack, isStored {
+      try StackRecords.prepareDeploy(ofStack: stack, in: &transaction)
+      if restores == nil { try StackRecords.reclaim(resources.ownNames, forStack: stack, in: &transaction) }
     }
+    var outcome = Outcome()
     if let stack { outcome.findings = try resources.checkOwners(forStack: stack, in: transaction.view) }
     outcome.findings += try remarks + resources.apply(to: &transaction, context)
     let changedSecrets = outcome.findings.filter { $0.kind == .updated }.map(\.object)
@@ -161,18 +162,6 @@ package struct Deploy: Sendable {
     }
     if pruning == .members { try prune(after: pruned, in: &transaction, &outcome) }
     return outcome
-  }
-
-  /// The findings of a dry run about where the tasks would go, and the volumes that they would use.
-  package func previewPlacement(
-    of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
-  ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
-    var preview = try PlacementPreview.previewPlacement(of: outcome.services, now: now, in: transaction)
-    for (index, finding) in preview.findings.enumerated() {
-      let service = services.first { $0.spec.name.lowercased() == finding.object.name.lowercased() }
-      preview.findings[index].position = service?.position ?? ""
-    }
-    return preview
   }
 
   private func undeclaredServices(in view: StoreView) -> [ClusterService] {
@@ -253,7 +242,7 @@ package struct Deploy: Sendable {
   private static func rollOut(
     _ name: ObjectName, in transaction: inout StoreTransaction, now: Timestamp
   ) throws -> [Finding] {
-    guard let kind = name.secretKind, let secret = transaction.view.secret(kind, named: name.name) else { return [] }
+    guard let secret = transaction.view.secret(named: name) else { return [] }
     var done: Set<ServiceID> = []
     while case let rolled = try SecretRules.rollOut(secret.id, skipping: done, now: now, in: &transaction),
       !rolled.isEmpty

@@ -10,20 +10,21 @@ package enum DeployHistory {
     ofStack name: String, services ids: [ServiceID], pruned: [ClusterService], restores: UInt64?,
     in transaction: inout StoreTransaction
   ) throws {
-    var stack = transaction.view.stack(name) ?? ClusterStack(name: name)
-    let last = transaction.view.currentDeploy(of: stack)
-    let services = StackRecords.updateMembers(of: &stack, in: transaction).filter {
+    let view = transaction.view
+    var stack = view.stack(name) ?? ClusterStack(name: name)
+    let last = view.currentDeploy(of: stack)
+    let services = StackRecords.updateMembers(of: &stack, in: view).filter {
       ids.contains($0.id) || last?.images[$0.spec.name] != nil
     }
     for service in pruned {
       stack.prunedImages[service.spec.task.container.image] = service.imageDigests[service.revision]
     }
-    var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: transaction.view)
+    var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: view)
     deploy.restores = restores
     deploy.changes = deploy.differences(from: last ?? StackDeploy(stack: name, number: 0))
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
     if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {
-      if let last, DeployHistory.hasFailed(last, of: stack, in: transaction.base) {
+      if let last, hasFailed(last, of: stack, in: transaction.base) {
         stack.failedDeploys.append(last.number)
       }
       // A second rollback undoes the first, and never goes further back by itself.
@@ -47,9 +48,9 @@ package enum DeployHistory {
   }
 
   /// The caller stores the stack.
-  static func append(_ deploy: StackDeploy, to stack: inout ClusterStack, in transaction: inout StoreTransaction)
-    throws
-  {
+  static func append(
+    _ deploy: StackDeploy, to stack: inout ClusterStack, in transaction: inout StoreTransaction
+  ) throws {
     try transaction.put(deploy)
     stack.deploys.append(deploy.number)
     let surplus = max(0, stack.deploys.count - ClusterStack.mostDeploys)
@@ -57,9 +58,9 @@ package enum DeployHistory {
   }
 
   /// Also removes the secret values that only these deploys kept. The caller stores the stack.
-  static func dropDeploys(_ numbers: [UInt64], of stack: inout ClusterStack, in transaction: inout StoreTransaction)
-    throws
-  {
+  static func dropDeploys(
+    _ numbers: [UInt64], of stack: inout ClusterStack, in transaction: inout StoreTransaction
+  ) throws {
     let dropped = transaction.view.deploys(of: stack).filter { numbers.contains($0.number) }
     for deploy in dropped { try transaction.remove(deploy) }
     stack.deploys.removeAll(where: numbers.contains)
@@ -69,9 +70,9 @@ package enum DeployHistory {
     try SecretRules.removeUnusedValues(among: dropped.flatMap(\.secrets).map(\.currentValue), in: &transaction)
   }
 
-  static func snapshot(of services: [ClusterService], as number: UInt64, of stack: ClusterStack, in view: StoreView)
-    -> StackDeploy
-  {
+  static func snapshot(
+    of services: [ClusterService], as number: UInt64, of stack: ClusterStack, in view: StoreView
+  ) -> StackDeploy {
     var deploy = StackDeploy(stack: stack.name, number: number)
     for var spec in services.map(\.spec) {
       deploy.images[spec.name] = spec.task.container.image
@@ -81,7 +82,7 @@ package enum DeployHistory {
     let used = view.resources(usedBy: deploy.services)
     deploy.volumes = used.filter { $0.kind == .volume }.map(\.name).sorted()
     for member in stack.members where used.contains(member) {
-      if let kind = member.secretKind, var secret = view.secret(kind, named: member.name) {
+      if var secret = view.secret(named: member) {
         secret.meta = Meta()
         secret.bindings = 0
         deploy.secrets.append(secret)

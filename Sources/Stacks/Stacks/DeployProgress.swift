@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import ManagerCore
 import Orchestration
 import WarrenAPI
 package import WarrenProto
@@ -16,7 +17,7 @@ package struct DeployProgress {
     in view: StoreView
   ) {
     let name = service.spec.name
-    let wanted = view.tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let wanted = view.wantedTasks(of: service)
     wire.name = name
     wire.succeeded = hasSucceeded
     wire.total = UInt32(clamping: service.spec.mode.replicas ?? Set(wanted.map(\.nodeID)).count)

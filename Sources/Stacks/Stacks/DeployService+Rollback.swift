@@ -15,18 +15,7 @@ extension Deploy.Service {
       return Finding(.kept, ObjectName(.service, spec.name), text: text)
     }
   }
-}
 
-extension StackDeploy {
-  /// The values of the files that it sent. Its specs name configs without their versions.
-  fileprivate func copy(of path: LivePath, in service: String) -> Set<SecretValue.ID> {
-    let configs = services.first { $0.name == service }?.task.container.configs ?? []
-    let names = Set(configs.filter { $0.target.isWithin(path.target) }.map(\.name))
-    return Set(secrets.filter { $0.kind == .config && names.contains($0.name) }.map(\.currentValue))
-  }
-}
-
-extension Deploy.Service {
   /// Turns the mounts of an earlier deploy back into relative paths, where those are other directories by now.
   mutating func followReplacedPaths(ofStack stack: String, in view: StoreView) {
     let constraints = spec.task.placement.constraints
@@ -48,5 +37,14 @@ extension Deploy.Service {
       }
       if !isStillHeld { spec.task.placement.constraints.removeAll { $0 == RelativePaths.constraint + node.rawValue } }
     }
+  }
+}
+
+extension StackDeploy {
+  /// The values of the files that it sent. Its specs name configs without their versions.
+  fileprivate func copy(of path: LivePath, in service: String) -> Set<SecretValue.ID> {
+    let configs = services.first { $0.name == service }?.task.container.configs ?? []
+    let names = Set(configs.filter { $0.target.isWithin(path.target) }.map(\.name))
+    return Set(secrets.filter { $0.kind == .config && names.contains($0.name) }.map(\.currentValue))
   }
 }

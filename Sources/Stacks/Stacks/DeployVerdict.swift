@@ -1,5 +1,6 @@
 package import ClusterModel
 package import ClusterStore
+import ManagerCore
 import Orchestration
 
 /// Whether the services of a deploy run, and whether waiting can still help. It is a pure function of the store, so
@@ -68,8 +69,8 @@ package struct DeployVerdict {
     self.now = now
     self.waitsForNodes = waitsForNodes || watch?.isLenient == true || view.mayMakeRoom
     if untilStarted {
-      onlyStarting = Set(services.map(\.spec.name)).subtracting(
-        services.flatMap({ StartGate.blockers(of: $0, in: view) }))
+      let awaited = services.flatMap { StartGate.blockers(of: $0, in: view) }
+      onlyStarting = Set(services.map(\.spec.name)).subtracting(awaited)
     }
     let others = (watch?.rollouts ?? [:]).keys.filter { !ids.contains($0) }.sorted().compactMap(view.service)
     var failed: Set<String> = []
@@ -115,9 +116,7 @@ package struct DeployVerdict {
   /// Whether it still has to be scaled down, or a task that was retired has to stop.
   private func hasSurplus(_ service: ClusterService) -> Bool {
     if Set(currentTasks(of: service).map(\.slot)).count > service.spec.mode.replicas ?? 1 { return true }
-    return view.tasks(ofService: service.id).contains {
-      $0.desiredState != .running && $0.isPlaced && !$0.status.state.isTerminal && !isAway($0)
-    }
+    return view.placedTasks(of: service).contains { $0.desiredState != .running && !isAway($0) }
   }
 
   private mutating func judgeTasks(of service: ClusterService) {
@@ -170,8 +169,7 @@ package struct DeployVerdict {
 
   /// Without those of a global service on nodes that are down: rollouts do not wait for them either.
   private func currentTasks(of service: ClusterService) -> [ClusterTask] {
-    view.tasks(ofService: service.id)
-      .filter { $0.desiredState == .running && $0.revision == service.revision && ($0.slot > 0 || !isAway($0)) }
+    view.wantedTasks(of: service).filter { $0.revision == service.revision && ($0.slot > 0 || !isAway($0)) }
       .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
   }
 

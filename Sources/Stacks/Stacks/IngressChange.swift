@@ -37,7 +37,7 @@ package struct IngressChange: Sendable {
   /// - Returns: a warning for each host name that will not be served.
   package func apply(to transaction: inout StoreTransaction, _ context: Deploy.Context) throws -> [Finding] {
     let view = transaction.view
-    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    try view.require(.availability)
     try Self.checkStack(in: view)
     let settings = try settings(in: view)
     let old = view.ingressProxy
@@ -82,7 +82,7 @@ package struct IngressChange: Sendable {
       guard let port = service.spec.task.ports.first(where: { proxy.ports.contains(where: $0.conflicts) }) else {
         continue
       }
-      let live = view.tasks(ofService: service.id).filter { $0.isPlaced && !$0.status.state.isTerminal }
+      let live = view.placedTasks(of: service)
       let taken = nodes.intersection(live.compactMap(\.nodeID))
       guard port.isMesh || !taken.isEmpty else { continue }
       throw WarrenError(

@@ -27,9 +27,7 @@ package struct StackAdoption {
     if let failure { throw failure }
     return .done
   }
-}
 
-extension StackAdoption {
   /// The stacks whose objects `syncStack` would change.
   static func outdatedStacks(in view: StoreView) -> [String] {
     guard view.supports(.operations) else { return [] }

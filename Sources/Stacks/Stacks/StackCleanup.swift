@@ -89,7 +89,7 @@ struct StackCleanup {
     let decided = Set(operation.findings.map(\.object))
     var isComplete = true
     for resource in resources where !decided.contains(resource) {
-      let secret = resource.secretKind.flatMap { view.secret($0, named: resource.name) }
+      let secret = view.secret(named: resource)
       if let secret, !SecretUsage.certificateNames(using: secret, in: view).isEmpty {
         operation.findings.append(Finding(.kept, resource, text: "\(resource) is kept, because a certificate uses it"))
         continue

@@ -10,7 +10,7 @@ package enum StackOperations {
   package static func startDeletion(
     of name: String, volumes: ClusterVolume.Disposal? = nil, in transaction: inout StoreTransaction
   ) throws -> OperationID {
-    try FeatureLevel.operations.require(ofManagersAmong: transaction.view.nodes)
+    try transaction.view.require(.operations)
     if var running = transaction.view.unfinishedOperation(.deleteStack, of: name) {
       if volumes != nil, case .deleteStack(let services, nil, _) = running.work {
         // It may have passed the volumes already.

@@ -8,12 +8,12 @@ package enum StackRecords {
   /// Creates, updates or removes the stack's object. Services without a history, such as those that 0.2.0 deployed,
   /// become its first deploy. No task is touched.
   /// - Parameter members: those of `labelledMembers`, if the caller has them.
-  package static func syncStack(_ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction)
-    throws
-  {
+  package static func syncStack(
+    _ name: String, members: [ObjectName]? = nil, in transaction: inout StoreTransaction
+  ) throws {
     let stored = transaction.view.stack(name)
     var stack = stored ?? ClusterStack(name: name)
-    let services = updateMembers(of: &stack, to: members, in: transaction)
+    let services = updateMembers(of: &stack, to: members, in: transaction.view)
     if stack.members.isEmpty || stack.deleting {
       try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
     } else if stack.deploys.isEmpty, !services.isEmpty {
@@ -39,9 +39,9 @@ package enum StackRecords {
   }
 
   /// Takes the stack's label from what its file now calls external, so that the stack can never delete it.
-  static func disown(_ externals: [ObjectName], fromStack name: String, in transaction: inout StoreTransaction) throws
-    -> [Finding]
-  {
+  static func disown(
+    _ externals: [ObjectName], fromStack name: String, in transaction: inout StoreTransaction
+  ) throws -> [Finding] {
     let disowned = try externals.filter { try relabel($0, from: name, to: nil, in: &transaction) }
     if var stack = transaction.view.stack(name), !disowned.isEmpty {
       stack.disowned = Set(stack.disowned + disowned.map(\.lowercased)).sorted()
@@ -52,9 +52,9 @@ package enum StackRecords {
 
   /// Takes back what the stack has disowned and its file declares again. It never takes what it did not create.
   /// - Parameter declared: in lower case.
-  static func reclaim(_ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction)
-    throws
-  {
+  static func reclaim(
+    _ declared: Set<ObjectName>, forStack name: String, in transaction: inout StoreTransaction
+  ) throws {
     guard var stack = transaction.view.stack(name), !stack.disowned.isEmpty else { return }
     for object in stack.disowned where declared.contains(object) {
       _ = try relabel(object, from: nil, to: name, in: &transaction)
@@ -82,14 +82,14 @@ package enum StackRecords {
 
   /// - Returns: the services that are not being deleted.
   static func updateMembers(
-    of stack: inout ClusterStack, to members: [ObjectName]? = nil, in transaction: StoreTransaction
+    of stack: inout ClusterStack, to members: [ObjectName]? = nil, in view: StoreView
   ) -> [ClusterService] {
-    stack.members = members ?? transaction.view.labelledMembers()[stack.name] ?? []
+    stack.members = members ?? view.labelledMembers()[stack.name] ?? []
     // An object that is later created under the name of a deleted one was never the stack's.
-    stack.disowned.removeAll { !transaction.view.contains($0) }
+    stack.disowned.removeAll { !view.contains($0) }
     let names = stack.members.filter { $0.kind == .service }.map(\.name)
-    let services = names.compactMap(transaction.view.service(named:)).filter { !$0.deleting }
-    stack.borrowed = transaction.view.resources(usedBy: services.map(\.spec)).subtracting(stack.members).sorted()
+    let services = names.compactMap(view.service(named:)).filter { !$0.deleting }
+    stack.borrowed = view.resources(usedBy: services.map(\.spec)).subtracting(stack.members).sorted()
     return services
   }
 }

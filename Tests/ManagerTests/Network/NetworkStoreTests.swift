@@ -30,7 +30,7 @@ import Testing
   private mutating func addService(_ name: String, replicas: Int = 1, _ change: (inout TaskSpec) -> Void = { _ in }) throws -> ClusterService {
     var spec = APIFixture.spec(name, replicas: replicas)
     change(&spec.task)
-    let service = try NetworkRules.newService(id: ServiceID(name), spec: spec, in: transaction)
+    let service = try NetworkRules.newService(id: ServiceID(name), spec: spec, in: transaction.view)
     try NetworkRules.bindNetworks(of: spec.task, service: service.id, in: &transaction)
     try transaction.put(service)
     transaction = StoreTransaction(base: view)

@@ -1,0 +1,42 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Orchestration
+
+extension Deploy {
+  /// What the control loops would make of the services next, for a dry run. It changes nothing.
+  /// - Returns: the volumes of their tasks, and why a task would find no node.
+  package func previewPlacement(
+    of outcome: Outcome, in transaction: StoreTransaction, now: Timestamp
+  ) throws -> (volumes: [ClusterVolume], findings: [Finding]) {
+    let view = transaction.view
+    let ids = outcome.services
+    var scratch = StoreTransaction(base: view)
+    try AddressRules.admitNodesToNetwork(in: &scratch)
+    // What a deleted service's tasks hold, such as data that they write to, is free in a moment.
+    for task in view.tasks where view.service(task.serviceID)?.deleting == true {
+      try scratch.remove(task)
+    }
+    for var service in ids.compactMap(view.service) where service.waitsToStart {
+      service.waitsToStart = false
+      service.spec.startsAfterCompletion = []
+      service.awaitedJobs = []
+      try scratch.put(service)
+    }
+    let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget())
+    _ = try reconciler.run(ids, placement: true, in: &scratch)
+    let tasks = ids.map { scratch.view.tasks(ofService: $0).filter { $0.desiredState == .running } }
+    let problems = tasks.compactMap { tasks in
+      tasks.filter { !$0.isPlaced && !$0.status.message.isEmpty }.min { $0.slot < $1.slot }.map { task in
+        let text = "\(task.displayName) cannot be placed: \(task.status.message)"
+        var finding = Finding(.unplaceable, ObjectName(.service, task.serviceName), text: text)
+        finding.position = services.first { $0.spec.name.lowercased() == task.serviceName.lowercased() }?.position ?? ""
+        return finding
+      }
+    }
+    let named = ids.compactMap(view.service).flatMap { $0.volumeNames(ofSlot: 1) }
+      .compactMap(scratch.view.volume(named:))
+    let volumes = Set(named + tasks.joined().flatMap(\.volumes).compactMap { scratch.view.volume($0.volumeID) })
+    return (volumes.sorted { $0.name < $1.name }, problems)
+  }
+}
