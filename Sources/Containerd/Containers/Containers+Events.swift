@@ -8,8 +8,8 @@ extension Containers {
 
   /// Lists the containers, for as long as the stream is read: at first, and after each loss of containerd, when it has
   /// connected again.
-  package func events() -> AsyncStream<ContainerEvent> {
-    let (stream, continuation) = AsyncStream.makeStream(of: ContainerEvent.self)
+  package func listings() -> AsyncStream<[ContainerInfo]> {
+    let (stream, continuation) = AsyncStream.makeStream(of: [ContainerInfo].self)
     let task = Task {
       while !Task.isCancelled {
         do {
@@ -27,7 +27,7 @@ extension Containers {
 
   /// containerd does not confirm a subscription. So a mark is published until it arrives: from then on nothing is missed, and the
   /// list that follows leaves no gap.
-  private func subscribe(_ continuation: AsyncStream<ContainerEvent>.Continuation) async throws {
+  private func subscribe(_ continuation: AsyncStream<[ContainerInfo]>.Continuation) async throws {
     let mark = UInt64.random(in: .min ... .max)
     try await withThrowingTaskGroup(of: Void.self) { group in
       let (subscribed, arrival) = AsyncStream.makeStream(of: Void.self)
@@ -42,7 +42,7 @@ extension Containers {
           try await marking.next()
           marking.cancelAll()
         }
-        continuation.yield(.listed(try await list()))
+        continuation.yield(try await list())
       }
       while try await group.next() != nil {}
     }

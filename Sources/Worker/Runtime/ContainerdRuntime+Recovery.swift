@@ -106,12 +106,7 @@ extension ContainerdRuntime {
   package func reconnections() -> AsyncStream<Void> {
     let (stream, continuation) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     let listening = Task {
-      var isFirst = true
-      for await event in containerStore.events() {
-        guard case .listed = event else { continue }
-        if !isFirst { continuation.yield() }
-        isFirst = false
-      }
+      for await _ in containerStore.listings().dropFirst() { continuation.yield() }
       continuation.finish()
     }
     continuation.onTermination = { _ in listening.cancel() }

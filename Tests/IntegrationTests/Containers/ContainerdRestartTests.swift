@@ -38,9 +38,7 @@ import Testing
   private static func watch(_ box: TemporaryContainerd) async -> (Listings, Task<Void, Never>) {
     let (stream, continuation) = AsyncStream.makeStream(of: Int.self)
     let task = Task {
-      for await event in box.containers.events() {
-        if case .listed(let all) = event { continuation.yield(all.count) }
-      }
+      for await all in box.containers.listings() { continuation.yield(all.count) }
     }
     return (Listings(stream), task)
   }
