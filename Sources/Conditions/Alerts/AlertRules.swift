@@ -24,8 +24,8 @@ package enum AlertRules {
     if !receiver.stack.isEmpty, transaction.view.services(ofStack: receiver.stack).isEmpty {
       throw WarrenError(.notFound, "\(refusal); there is no stack \(receiver.stack.quoted); see 'warren stack list'")
     }
-    guard transaction.view.alertReceivers.count < Self.mostReceivers else {
-      throw WarrenError(.resourceExhausted, "\(refusal); the limit is \(Self.mostReceivers) alerts; delete one")
+    guard transaction.view.alertReceivers.count < mostReceivers else {
+      throw WarrenError(.resourceExhausted, "\(refusal); the limit is \(mostReceivers) alerts; delete one")
     }
     var receiver = receiver
     receiver.redactedURL = try AlertURL(url).description
@@ -53,9 +53,9 @@ package enum AlertRules {
     } else if cluster.silences == silences(at: now, in: transaction.view) {
       throw WarrenError(.notFound, "\(silence.subject) has no silence to end; 'warren status' lists the silences")
     }
-    guard cluster.silences.count <= Self.mostSilences else {
+    guard cluster.silences.count <= mostSilences else {
       throw WarrenError(
-        .resourceExhausted, "nothing was silenced; the limit is \(Self.mostSilences) silences; silence a whole stack")
+        .resourceExhausted, "nothing was silenced; the limit is \(mostSilences) silences; silence a whole stack")
     }
     try transaction.put(cluster)
     return silence
@@ -72,7 +72,7 @@ package enum AlertRules {
     throw WarrenError(.notFound, "there is no alert \(shown); see 'warren alert list'")
   }
 
-  fileprivate static func findSilenceSubject(_ target: String, now: Timestamp, in view: StoreView) throws(WarrenError)
+  private static func findSilenceSubject(_ target: String, now: Timestamp, in view: StoreView) throws(WarrenError)
     -> ConditionSubject
   {
     if target.isEmpty { return .cluster }

@@ -10,7 +10,7 @@ package struct AlertSender: Sendable {
 
   let sealer: SecretSealer
   let transport: any AlertTransport
-  var clock: any Clock<Duration> = .continuous
+  let clock: any Clock<Duration>
   /// The receivers that passed a test since `AlertLoop` last looked. That ends their back-off.
   let tested = NIOLockedValueBox<Set<AlertReceiver.ID>>([])
 

@@ -4,11 +4,9 @@ import Protection
 
 /// One condition for each volume of a destination, so that an old failure does not hide a new one.
 enum BackupConditions {
-  static func find(_ inputs: ConditionInputs) -> [Condition] { find(in: inputs.view, now: inputs.now) }
-
-  static func find(in view: StoreView, now: Timestamp) -> [Condition] {
-    view.backupDestinations.flatMap { destination in
-      BackupStatus(of: destination, in: view, now: now).entries.compactMap {
+  static func find(_ inputs: ConditionInputs) -> [Condition] {
+    inputs.view.backupDestinations.flatMap { destination in
+      BackupStatus(of: destination, in: inputs.view, now: inputs.now).entries.compactMap {
         $0.isUpkeep ? failure(of: $0, at: destination.name) : backup($0, at: destination.name)
       }
     }

@@ -1,5 +1,4 @@
 package import ClusterModel
-import Orchestration
 
 /// What conditions conclude from how a task's container ended.
 extension ClusterTask {

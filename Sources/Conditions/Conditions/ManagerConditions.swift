@@ -57,7 +57,3 @@ enum ManagerConditions {
     return node.state == .down ? node.meta.updatedAt : inputs.now
   }
 }
-
-extension ClusterNode {
-  fileprivate var member: MemberID { MemberID(rawValue: memberID) }
-}

@@ -38,12 +38,11 @@ extension Dispatcher {
   }
 
   private func markDown(_ nodes: [NodeID]) async throws {
-    let grace = downAfter
     let isAway = { self.sessions[$0] == nil }
     try await store.update(in: term) { transaction in
       for node in nodes where isAway(node) {
         guard let stored = transaction.view.node(node), stored.state == .ready else { continue }
-        try transaction.put(NodeRegistration.wentAway(stored, silentFor: grace))
+        try transaction.put(NodeRegistration.wentAway(stored, silentFor: downAfter))
       }
     }
     for node in nodes { logger.warning("node.down", metadata: ["node": "\(node)"]) }

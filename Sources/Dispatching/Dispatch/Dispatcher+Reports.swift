@@ -2,10 +2,8 @@ package import ClusterModel
 import ClusterStore
 import Conditions
 import DataRules
-import Logging
 import ManagerCore
 import Orchestration
-import WarrenAPI
 
 extension Dispatcher {
   /// Stores what a worker says about its tasks; returns once it is durable.

@@ -19,16 +19,17 @@ struct NodeState: Equatable {
   init(of node: NodeID, in view: StoreView) {
     let level = view.node(node)?.description.featureLevel ?? .base
     tasks = view.tasks(onNode: node).filter { $0.isPlaced && $0.requiredFeatureLevel <= level }.sorted { $0.id < $1.id }
-    for binding in tasks.filter({ !$0.status.state.isTerminal }).flatMap(\.sealedVolumes) where level >= .dataRecords {
+    // Until it has stopped, not only while it is meant to run.
+    let live = tasks.filter { !$0.status.state.isTerminal }
+    for binding in live.flatMap(\.sealedVolumes) where level >= .dataRecords {
       guard let volume = view.volume(binding.volumeID) else { continue }
       secrets[binding.credentialsID] = SecretGrant(isMemoryOnly: false, sealed: volume.options.sealed)
     }
     guard level >= .secrets, !view.secrets.isEmpty else { return }
-    // Until it has stopped, not only while it is meant to run.
-    let live = tasks.filter { !$0.status.state.isTerminal }.map(\.spec.container)
-    let referenced = live.flatMap { $0.secretReferences.map(\.reference.valueID) }
-    let upcoming = tasks.filter { !$0.status.state.isTerminal }.compactMap(\.nextImage?.reference)
-    let logins = Set(live.map(\.image) + upcoming).compactMap { view.registryLogin(for: $0)?.currentValue }
+    let referenced = live.flatMap { $0.spec.container.secretReferences.map(\.reference.valueID) }
+    let upcoming = live.compactMap(\.nextImage?.reference)
+    let logins = Set(live.map(\.spec.container.image) + upcoming)
+      .compactMap { view.registryLogin(for: $0)?.currentValue }
     for id in referenced + logins {
       guard let secret = view.secretValue(id).flatMap({ view.secret($0.secret) }) else { continue }
       secrets[id] = SecretGrant(isMemoryOnly: secret.isMemoryOnly)

@@ -104,8 +104,7 @@ struct WorkerSession {
     let plans = StandbyPlanner.standbyPlans(of: node, sealer: sealer, sent: sentStandbys, in: view)
     if plans == sentStandbys { return }
     var assignment = Assignment()
-    assignment.standbys.updated = plans.filter { !sentStandbys.contains($0) }
-    assignment.standbys.removed = Set(sentStandbys.map(\.id)).subtracting(plans.map(\.id)).sorted()
+    assignment.standbys = Changes(from: sentStandbys, to: plans)
     sentStandbys = plans
     send(assignment)
   }
@@ -115,8 +114,7 @@ struct WorkerSession {
     let plans = BackupPlans.backupPlans(of: node, sealer: sealer, in: view)
     if plans == sentPlans { return }
     var assignment = Assignment()
-    assignment.backups.updated = plans.filter { !sentPlans.contains($0) }
-    assignment.backups.removed = Set(sentPlans.map(\.id)).subtracting(plans.map(\.id)).sorted()
+    assignment.backups = Changes(from: sentPlans, to: plans)
     sentPlans = plans
     send(assignment)
   }
@@ -130,8 +128,7 @@ struct WorkerSession {
     }
     let records = ingress.records(of: node, in: view)
     var assignment = Assignment()
-    assignment.ingress.updated = records.filter { !sentIngress.contains($0) }
-    assignment.ingress.removed = Set(sentIngress.map(\.id)).subtracting(records.map(\.id)).sorted()
+    assignment.ingress = Changes(from: sentIngress, to: records)
     sentIngress = Set(records)
     if !assignment.ingress.isEmpty { send(assignment) }
     return false
@@ -193,5 +190,12 @@ struct NodeChanges {
       changes[node, default: NodeChanges()].updated[was.id] = nil
       changes[node, default: NodeChanges()].removed.insert(was.id)
     }
+  }
+}
+
+extension Changes where Object.ID: Comparable {
+  fileprivate init(from old: some Collection<Object>, to new: [Object]) {
+    let removed = Set(old.map(\.id)).subtracting(new.map(\.id))
+    self.init(updated: new.filter { !old.contains($0) }, removed: removed.sorted())
   }
 }

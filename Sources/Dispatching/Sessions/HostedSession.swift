@@ -12,10 +12,7 @@ struct HostedSession: Sendable {
   typealias Messages = RPCAsyncSequence<Warren_V1_WorkerMessage, any Error>
 
   private let dispatcher: Dispatcher
-  private let workers: ConnectedWorkers
-  private let managers: ManagerListFeed
-  private let timing: SessionTiming
-  private let clock: any Clock<Duration>
+  private let service: WorkerSessionService
   private let peer: NodeID
   private let isManager: Bool?
   private let traffic: ConnectionTraffic?
@@ -28,10 +25,7 @@ struct HostedSession: Sendable {
     isManager = service.isCallerManager()
     traffic = service.traffic()
     dispatcher = try service.dispatcher()
-    workers = service.workers
-    managers = service.managers
-    timing = service.timing
-    clock = service.clock
+    self.service = service
     gate = NIOLockedValueBox(SessionGate(peer: peer, timing: service.timing))
   }
 
@@ -50,14 +44,14 @@ struct HostedSession: Sendable {
   private func beat() async throws {
     while true {
       try await response.write(.with { $0.heartbeat = .init() })
-      try await clock.sleep(for: timing.managerInterval)
+      try await service.clock.sleep(for: service.timing.managerInterval)
     }
   }
 
   /// Apart from `beat()`, which waits while the worker does not read.
   private func watch() async throws {
     while true {
-      try await clock.sleep(for: timing.managerInterval)
+      try await service.clock.sleep(for: service.timing.managerInterval)
       try gate.withLockedValue { try $0.tick(receivedBytes: traffic?.receivedBytes ?? 0) }
     }
   }
@@ -66,14 +60,14 @@ struct HostedSession: Sendable {
     guard let first = try await messages.next(), case .open(let node) = try take(first) else {
       throw WarrenError(.invalidArgument, "the session of node \(peer) does not begin with open; send it first")
     }
-    let session = workers.newSession()
+    let session = service.workers.newSession()
     let assignments = try await dispatcher.openSession(node: node, isHere: false, isManager: isManager) { [gate] in
       gate.withLockedValue { $0.silence }
     }
     try await response.write(
       .with {
-        $0.opened.workerInterval = timing.workerInterval.wire
-        $0.opened.managerInterval = timing.managerInterval.wire
+        $0.opened.workerInterval = service.timing.workerInterval.wire
+        $0.opened.managerInterval = service.timing.managerInterval.wire
         $0.opened.founder = dispatcher.store.view.cluster?.founder ?? 0
       })
     let (requests, queue) = AsyncStream<(SessionGate.Request, UInt64)>.makeStream()
@@ -92,11 +86,11 @@ struct HostedSession: Sendable {
       }
       group.addTask { for await (request, number) in requests { try await answer(request, number) } }
       group.addTask {
-        defer { workers.disconnect(peer, session: session) }
-        for await message in workers.connect(peer, session: session) { try await response.write(message) }
+        defer { service.workers.disconnect(peer, session: session) }
+        for await message in service.workers.connect(peer, session: session) { try await response.write(message) }
       }
       group.addTask {
-        try await managers.follow { list in
+        try await service.managers.follow { list in
           try await response.write(.with { $0.managers.managers = list.map(\.wire) })
         }
       }
@@ -105,11 +99,8 @@ struct HostedSession: Sendable {
     }
   }
 
-  private func take(_ message: Warren_V1_WorkerMessage) throws(WarrenError) -> SessionGate.Action {
-    let taken: Result<SessionGate.Action, WarrenError> = gate.withLockedValue { gate in
-      do throws(WarrenError) { return .success(try gate.take(message)) } catch { return .failure(error) }
-    }
-    return try taken.get()
+  private func take(_ message: Warren_V1_WorkerMessage) throws -> SessionGate.Action {
+    try gate.withLockedValue { try $0.take(message) }
   }
 
   private func answer(_ request: SessionGate.Request, _ number: UInt64) async throws {

@@ -1,5 +1,3 @@
-import ClusterModel
-
 /// How often the two ends of a worker's session let each other know that they are there.
 package struct SessionTiming: Sendable, Equatable {
   /// Who hears nothing for so many of the other's intervals takes it for gone. The worker counts so, too: see worker.proto.

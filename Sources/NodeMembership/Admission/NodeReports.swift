@@ -24,11 +24,11 @@ package enum NodeReports {
   package static func record(context name: String, _ certificate: Certificate, in transaction: inout StoreTransaction)
     throws
   {
-    guard var cluster = transaction.view.cluster, certificate.validity >= Self.shortestWatchedContext else { return }
+    guard var cluster = transaction.view.cluster, certificate.validity >= shortestWatchedContext else { return }
     let known = cluster.contexts
     if known.contains(where: { $0.name == name && $0.expiresAt >= certificate.expiresAt }) { return }
     let record = ContextRecord(name: name, serial: certificate.serialText, expiresAt: certificate.expiresAt)
-    cluster.contexts = (known.filter { $0.name != name } + [record]).suffix(Self.mostContexts)
+    cluster.contexts = (known.filter { $0.name != name } + [record]).suffix(mostContexts)
     try transaction.put(cluster)
   }
 }

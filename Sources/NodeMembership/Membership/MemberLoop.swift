@@ -3,7 +3,7 @@ import ClusterStore
 package import Consensus
 import Logging
 package import ManagerCore
-import Raft
+package import Raft
 
 /// Sees to it, while this manager leads, that the members of Raft are the managers of the store, and that the store says which are away.
 package struct MemberLoop {
@@ -39,8 +39,8 @@ package struct MemberLoop {
     let managers = members.filter(\.isLastingManager)
     let overview = members.count > managers.count ? await log.rollCall() : log.overview
     let plan = MemberPlan(
-      wanted: MemberSet(managers.map { MemberID(rawValue: $0.memberID) }),
-      forced: MemberSet(members.filter(\.forced).map { MemberID(rawValue: $0.memberID) }), proven: trial.look(overview), overview: overview,
+      wanted: MemberSet(managers.map(\.member)),
+      forced: MemberSet(members.filter(\.forced).map(\.member)), proven: trial.look(overview), overview: overview,
       leading: leading)
     switch plan.next {
     case .change(let change):
@@ -51,9 +51,9 @@ package struct MemberLoop {
       log.handLeadershipOver(to: heir)
     case nil: break
     }
-    try await conclude(members.filter { !$0.isLastingManager && !plan.overview.hasMember($0.memberID) })
+    try await conclude(members.filter { !$0.isLastingManager && !overview.hasMember($0.member) })
     for manager in managers where !manager.roles.contains(.worker) {
-      try await note(manager, plan.overview, leading: leading)
+      try await note(manager, overview, leading: leading)
     }
   }
 
@@ -72,9 +72,8 @@ package struct MemberLoop {
 
   /// A node that is manager only has no worker's session that says whether it is there.
   private func note(_ manager: ClusterNode, _ overview: RaftOverview, leading: Duration) async throws {
-    let member = MemberID(rawValue: manager.memberID)
-    let isAway = overview.absence(of: member, leading: leading) >= downAfter
-    guard isAway ? manager.state == .ready : manager.state == .down && overview.isActive(member) else { return }
+    let isAway = overview.absence(of: manager.member, leading: leading) >= downAfter
+    guard isAway ? manager.state == .ready : manager.state == .down && overview.isActive(manager.member) else { return }
     try await store.update(in: loops.term) { transaction in
       guard var stored = transaction.view.node(manager.id) else { return }
       stored.state = isAway ? .down : .ready
@@ -87,6 +86,8 @@ package struct MemberLoop {
 }
 
 extension ClusterNode {
+  package var member: MemberID { MemberID(rawValue: memberID) }
+
   /// A manager that is to stay one.
   package var isLastingManager: Bool { roles.contains(.manager) && !leaving }
 }
@@ -97,9 +98,8 @@ extension RaftOverview {
     member == own ? .zero : min(silence[member] ?? leading, leading)
   }
 
-  func hasMember(_ number: UInt64) -> Bool {
-    let member = MemberID(rawValue: number)
+  func hasMember(_ member: MemberID) -> Bool {
     // Both sides of a change that is under way.
-    return isChangingMembers || configuration.voters.contains(member) || configuration.learners.contains(member)
+    isChangingMembers || configuration.voters.contains(member) || configuration.learners.contains(member)
   }
 }

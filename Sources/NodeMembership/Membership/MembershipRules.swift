@@ -80,12 +80,12 @@ package struct MembershipRules {
         "\(node.id) is the only manager; without one there is no cluster; make a manager of another node first: warren node promote NODE")
     }
     // A learner has no vote; whether it is there does not matter yet.
-    let voters = rest.filter { overview.configuration.voters.contains(MemberID(rawValue: $0.memberID)) }
-    let isVoter = overview.configuration.voters.contains(MemberID(rawValue: node.memberID))
-    let there = voters.count { overview.isActive(MemberID(rawValue: $0.memberID)) }
+    let voters = rest.filter { overview.configuration.voters.contains($0.member) }
+    let isVoter = overview.configuration.voters.contains(node.member)
+    let there = voters.count { overview.isActive($0.member) }
     let needed = voters.count / 2 + 1
     guard isVoter, there < needed else { return Self.notes(managers: rest.count) }
-    let missing = voters.filter { !overview.isActive(MemberID(rawValue: $0.memberID)) }.map(\.id.rawValue).sorted()
+    let missing = voters.filter { !overview.isActive($0.member) }.map(\.id.rawValue).sorted()
     let consequence =
       "\(doing) \(node.id) leaves \(voters.count) managers that vote, of which \(needed) have to be there and \(there) \(there == 1 ? "is" : "are"): "
       + "nothing could be changed until \(missing.isEmpty ? "one joins" : "more of \(missing.joined(separator: ", ")) are back")"

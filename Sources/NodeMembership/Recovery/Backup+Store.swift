@@ -11,7 +11,7 @@ extension Backup {
   package init(_ view: StoreView, term: Term, madeBy node: NodeID, version: String, at now: Timestamp, keys: SealingKeyring) throws {
     guard let cluster = view.cluster else { throw WarrenError(.failedPrecondition, "there is no cluster yet that could be backed up; try again") }
     let state = try view.encodeSnapshot()
-    var header = Warren_V1_BackupHeader.with {
+    let header = Warren_V1_BackupHeader.with {
       $0.clusterID = cluster.id.rawValue
       $0.madeAt = now.wire
       $0.nodeID = node.rawValue
@@ -19,8 +19,8 @@ extension Backup {
       $0.index = view.index
       $0.term = term
       $0.sealingKeys = keys.text
+      $0.size = UInt64(state.count)
     }
-    header.size = UInt64(state.count)
     self.init(header: header, state: state)
   }
 

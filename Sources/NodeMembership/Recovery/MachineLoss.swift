@@ -65,8 +65,7 @@ package struct MachineLoss: Sendable {
   }
 
   private func markLost(_ record: ClusterVolume, in view: inout StoreView) {
-    let isGivenUp = record.isRetired
-    if isGivenUp { return view.remove(record) }
+    if record.isRetired { return view.remove(record) }
     var record = record
     record.transfer = nil
     // A task that was placed with it may have written to it after this state was saved.

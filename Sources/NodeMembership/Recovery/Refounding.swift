@@ -38,7 +38,7 @@ package struct Refounding: Sendable, Equatable {
 
   /// The managers that it goes on without.
   package func givenUp(in view: StoreView) -> [ClusterNode] {
-    view.nodes.filter { $0.id != manager && ($0.roles.contains(.manager) || $0.memberID != 0) }.sorted { $0.id < $1.id }
+    view.nodes.filter { $0.id != manager && $0.holdsLog }.sorted { $0.id < $1.id }
   }
 
   /// - Throws: `dataLoss` when the state is not that of a cluster.
@@ -65,8 +65,7 @@ package struct Refounding: Sendable, Equatable {
       own.memberID = number
       // Whatever was to become of it, there is no other now.
       (own.leaving, own.forced) = (false, false)
-      own.meta.version = view.index
-      view.set(own)
+      view.rewrite(own)
     }
     for node in others { view.remove(node) }
     (cluster.founder, cluster.lastMemberID) = (number, number)
@@ -75,8 +74,8 @@ package struct Refounding: Sendable, Equatable {
       // keys but those that are newer than it.
       let earlier = cluster.restoration
       for var node in view.nodes where node.keysSince != nil && node.keysSince == earlier?.at {
-        (node.keysSince, node.meta.version) = (backup, view.index)
-        view.set(node)
+        node.keysSince = backup
+        view.rewrite(node)
       }
       cluster.restoration = Cluster.Restoration(from: min(backup, earlier?.from ?? backup), at: now)
     }
@@ -84,26 +83,23 @@ package struct Refounding: Sendable, Equatable {
     cluster.verifiesData =
       !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
       || backup != nil && view.tasks.contains { $0.desiredState == .running && $0.status.state < .starting }
-    cluster.meta.version = view.index
-    view.set(cluster)
+    view.rewrite(cluster)
     endOperations(in: &view)
     forgetDueRuns(in: &view)
     // Their volumes may have been moved or replaced since, and a node must not start them on the old directories.
     for var task in view.tasks where cluster.verifiesData && !task.status.state.isTerminal {
       guard !task.volumes.isEmpty || !task.status.anonymousVolumes.isEmpty || !task.paths.isEmpty else { continue }
       task.awaitsVerification = true
-      task.meta.version = view.index
-      view.set(task)
+      view.rewrite(task)
     }
     // It may have been placed since. If it were placed elsewhere now, its real node's reports would all be refused.
     for task in view.tasks where task.status.state == .pending && task.nodeID == nil { view.remove(task) }
     // Nobody is left who could say that they have stopped.
-    for task in view.tasks {
+    for var task in view.tasks {
       guard let node = task.nodeID, view.node(node) == nil || node == manager && !runsContainers else { continue }
       if task.isDone {
-        var task = task
-        (task.nodeID, task.meta.version) = (nil, view.index)
-        view.set(task)
+        task.nodeID = nil
+        view.rewrite(task)
       } else {
         view.remove(task)
       }
@@ -116,8 +112,7 @@ package struct Refounding: Sendable, Equatable {
     for task in view.tasks where task.run != nil && task.status.state <= .assigned { view.remove(task) }
     for var service in view.services where service.scheduleState.nextRunAt != nil {
       service.scheduleState.nextRunAt = nil
-      service.meta.version = view.index
-      view.set(service)
+      view.rewrite(service)
     }
   }
 
@@ -127,8 +122,7 @@ package struct Refounding: Sendable, Equatable {
       let reason = "the \(operation.title) was ended by the recovery of the cluster; repeat it if it is still wanted"
       operation.state = .failed
       operation.failure = ClusterOperation.Failure(WarrenError(.failedPrecondition, reason))
-      operation.meta.version = view.index
-      view.set(operation)
+      view.rewrite(operation)
     }
     for var group in view.standbyGroups where group.move != nil || group.promotion != nil {
       group.promotion = nil
@@ -136,8 +130,7 @@ package struct Refounding: Sendable, Equatable {
     }
     for var stack in view.stacks where stack.deleting {
       stack.deleting = false
-      stack.meta.version = view.index
-      view.set(stack)
+      view.rewrite(stack)
     }
   }
 }

@@ -107,12 +107,12 @@ import Testing
   @Test mutating func aBackupIsOverdueSixHoursAfterItsTime() {
     run("db", ["rows"])
     record("rows")
-    #expect(BackupConditions.find(in: view, now: hour(9)).isEmpty)
-    #expect(BackupConditions.find(in: view, now: hour(10)).map(\.kind) == ["backup-overdue"])
+    #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(9))).isEmpty)
+    #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(10))).map(\.kind) == ["backup-overdue"])
     // A node whose clock is ahead does not postpone that.
     record("rows") { [time = hour(9000)] in $0.succeed(at: time) }
-    #expect(BackupConditions.find(in: view, now: hour(33)).isEmpty)
-    #expect(BackupConditions.find(in: view, now: hour(34)).map(\.kind) == ["backup-overdue"])
+    #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(33))).isEmpty)
+    #expect(BackupConditions.find(ConditionInputs(view: view, now: hour(34))).map(\.kind) == ["backup-overdue"])
   }
 
   @Test mutating func eachFurtherVolumeThatFailsIsSent() {
@@ -123,7 +123,7 @@ import Testing
     var sent: [AlertNotice] = []
     for name in names {
       record(name) { $0.fail("output") }
-      let conditions = BackupConditions.find(in: view, now: hour(4))
+      let conditions = BackupConditions.find(ConditionInputs(view: view, now: hour(4)))
       for _ in 0..<2 { history.observe(conditions, after: .seconds(60), now: hour(4)) }
       outbox.advance(history, unheard: [], in: view, now: hour(4))
       sent += outbox.due(at: hour(4)) ?? []
