@@ -20,7 +20,6 @@ package final class LeaderDuties: Service {
   private let store: ClusterStore
   private let log: RaftMember
   private let downAfter: Duration
-  private let now: @Sendable () -> Timestamp
   private let sealer: SecretSealer
   private let logger: Logger
   private let lego = Lego()
@@ -34,14 +33,13 @@ package final class LeaderDuties: Service {
 
   /// - Parameter downAfter: how long a node may be silent before it counts as down.
   package init(
-    store: ClusterStore, log: RaftMember, downAfter: Duration = .seconds(10), sealer: SecretSealer,
-    alertTransport: any AlertTransport, now: @escaping @Sendable () -> Timestamp, logger: Logger
+    store: ClusterStore, log: RaftMember, downAfter: Duration, sealer: SecretSealer,
+    alertTransport: any AlertTransport, logger: Logger
   ) {
     self.store = store
     self.log = log
     self.downAfter = downAfter
     self.sealer = sealer
-    self.now = now
     self.logger = logger
     conditionReader = ConditionReader(store: store) { log.overview }
     alertSender = AlertSender(sealer: sealer, transport: alertTransport)
@@ -105,7 +103,8 @@ package final class LeaderDuties: Service {
       reportBackups: { records, node in
         try await loops.store.update(in: loops.term) { try BackupReports.store(records, from: node, in: &$0) }
       }, logger: logger)
-    let control = ControlLoops(store: store, term: leadership.term, now: now, failures: failures, logger: logger)
+    let control = ControlLoops(
+      store: store, term: leadership.term, now: store.now, failures: failures, logger: logger)
     let members = MemberLoop(loops: loops, log: log, downAfter: downAfter)
     let certificates = CertificateLoop(loops: loops, sealer: sealer, client: lego) { await dispatcher.connectedNodes }
     let credentials = CredentialSealing(loops: loops, sealer: sealer)

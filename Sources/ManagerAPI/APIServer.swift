@@ -15,7 +15,6 @@ import WarrenAPI
 /// Serves the API: to this machine's administrators on a unix socket, where who may open it (root and the group `warren`) may do everything;
 /// and to nodes, and people elsewhere, on a TCP port, where the certificate says who calls.
 package struct APIServer: Service {
-  package static let defaultSocketPath = "/run/warren/warren.sock"
   /// Those may use the socket beside root, if there is such a group.
   package static let socketGroup = "warren"
 
@@ -65,7 +64,7 @@ package struct APIServer: Service {
   /// - Throws: `failedPrecondition` when another daemon serves there, `permissionDenied`, …
   package init(
     api: ManagerAPI, services: [any RegistrableRPCService] = [], interceptors: [any ServerInterceptor] = [],
-    socketPath: String = APIServer.defaultSocketPath, network: Network? = nil, shutdownGrace: Duration = .seconds(5),
+    socketPath: String, network: Network? = nil, shutdownGrace: Duration = .seconds(5),
     now: @escaping @Sendable () -> Timestamp = { .epoch }, uptime: @escaping @Sendable () -> ContinuousClock.Instant = { .now }, logger: Logger
   ) throws(WarrenError) {
     self.services = [api] + services
@@ -86,7 +85,9 @@ package struct APIServer: Service {
     let isStopping = NIOLockedValueBox(false)
     let observer = CallObserver(logger: logger, isStopping: { isStopping.withLockedValue { $0 } })
     let servers = transports(isStopping: { isStopping.withLockedValue { $0 } }).map { transport, origin in
-      let access = AccessInterceptor(origin, trust: trust, now: now, uptime: uptime) { [log] in _ = try await log.readBarrier() }
+      let access = AccessInterceptor(origin: origin, trust: trust, now: now, uptime: uptime) { [log] in
+        _ = try await log.readBarrier()
+      }
       let clock = ClockInterceptor(origin: origin, overview: overview, now: now)
       return GRPCServer(transport: transport, services: services, interceptors: [observer, clock, access] + interceptors)
     }
@@ -138,22 +139,15 @@ package struct APIServer: Service {
   }
 
   private func transports(isStopping: @escaping @Sendable () -> Bool) -> [(HTTP2ServerTransport.Posix, AccessInterceptor.Origin)] {
-    let local = Self.transport(listener.descriptor) { channel in
-      if isStopping() { throw ManagerAPI.stopping }
-      try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
-    }
+    let local = Self.transport(listener.descriptor, of: nil, isStopping: isStopping)
     guard let network else { return [(local, .local)] }
-    let secured = Self.transport(network.listener.descriptor, firstPort: network.firstPort) { channel in
-      if isStopping() { throw ManagerAPI.stopping }
-      try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
-      try network.gate.secure(channel)
-    }
+    let secured = Self.transport(network.listener.descriptor, of: network, isStopping: isStopping)
     return [(local, .local), (secured, .network(network.gate))]
   }
 
-  /// - Parameter prepare: puts in front of HTTP/2 what belongs there.
+  /// - Parameter network: nil for the unix socket.
   private static func transport(
-    _ descriptor: CInt, firstPort: YieldingListener? = nil, prepare: @escaping @Sendable (any Channel) throws -> Void
+    _ descriptor: CInt, of network: Network?, isStopping: @escaping @Sendable () -> Bool
   ) -> HTTP2ServerTransport.Posix {
     HTTP2ServerTransport.Posix(
       listeningSocketDescriptor: Int(descriptor), transportSecurity: .plaintext,
@@ -166,12 +160,14 @@ package struct APIServer: Service {
         config.connection.flushCoalescing = nil
         config.channelDebuggingCallbacks.onAcceptHTTP2Stream = UnwritableFlush.install
         config.channelDebuggingCallbacks.onBindTCPListener = { channel in
-          channel.eventLoop.makeCompletedFuture { firstPort?.serve(through: channel) }
+          channel.eventLoop.makeCompletedFuture { network?.firstPort?.serve(through: channel) }
         }
         config.channelDebuggingCallbacks.onAcceptTCPConnection = { channel in
           channel.eventLoop.makeCompletedFuture {
             try channel.pipeline.syncOperations.addHandler(ControlFrameFlush(), position: .first)
-            try prepare(channel)
+            if isStopping() { throw ManagerAPI.stopping }
+            try channel.pipeline.syncOperations.addHandler(PingShield(server: true), position: .first)
+            try network?.gate.secure(channel)
           }
         }
       }, eventLoopGroup: loop)

@@ -12,16 +12,11 @@ struct CallObserver: ServerInterceptor {
   let isStopping: @Sendable () -> Bool
   private let metrics = CallMetrics()
 
-  init(logger: Logger, isStopping: @escaping @Sendable () -> Bool) {
-    self.logger = logger
-    self.isStopping = isStopping
-  }
-
   func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    let call = Call(method: context.descriptor.method, start: ContinuousClock.now, metrics: metrics, logger: logger, isStopping: isStopping)
+    let call = Call(method: context.descriptor.method, start: ContinuousClock.now, observer: self)
     do {
       var response = try await call.run { try await next(request, context) }
       switch response.accepted {
@@ -48,9 +43,7 @@ struct CallObserver: ServerInterceptor {
   private struct Call: Sendable {
     let method: String
     let start: ContinuousClock.Instant
-    let metrics: CallMetrics
-    let logger: Logger
-    let isStopping: @Sendable () -> Bool
+    let observer: CallObserver
 
     func run<Result>(_ body: () async throws -> Result) async throws -> Result {
       if RPCPolicy.table[method]?.has(.runsInline) == true { return try await body() }
@@ -63,7 +56,7 @@ struct CallObserver: ServerInterceptor {
       return answer
     }
 
-    func ended(_ code: RPCError.Code?) { metrics.ended(method, code, after: ContinuousClock.now - start) }
+    func ended(_ code: RPCError.Code?) { observer.metrics.ended(method, code, after: .now - start) }
 
     private func answer(to error: any Error) -> RPCError {
       switch error {
@@ -71,7 +64,7 @@ struct CallObserver: ServerInterceptor {
         return RPCError(WarrenError(error.code, "\(error.message) (in the manager's log: call \(logged(error)))"))
       case let error as WarrenError: return RPCError(error)
       case let error as RPCError: return error
-      case is CancellationError where isStopping(): return RPCError(ManagerAPI.stopping)
+      case is CancellationError where observer.isStopping(): return RPCError(ManagerAPI.stopping)
       case is CancellationError: return RPCError(WarrenError(.cancelled, "\(method) was cancelled; the client left or its time was up; try again"))
       default:
         return RPCError(
@@ -83,7 +76,8 @@ struct CallObserver: ServerInterceptor {
     /// What such an error says, or what caused it, may not be meant for the caller: the log gets it all, the caller what finds it there.
     private func logged(_ error: any Error) -> String {
       let reference = Identifier<Call>.random().rawValue
-      logger.error("api.failed", metadata: ["call": "\(reference)", "method": "\(method)", "error": "\(error)"])
+      observer.logger.error(
+        "api.failed", metadata: ["call": "\(reference)", "method": "\(method)", "error": "\(error)"])
       return reference
     }
   }

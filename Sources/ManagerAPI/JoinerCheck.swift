@@ -4,21 +4,13 @@ import WarrenAPI
 import WarrenProto
 
 /// What a machine that wants to join could not live with afterwards, seen before anything is stored of it.
-struct JoinerCheck {
-  private let node: ClusterNode
-  private let clock: Timestamp?
-  private let oldest: UInt32
-  private let newest: UInt32
-
-  init(_ request: Warren_V1_JoinClusterRequest, of node: ClusterNode) {
-    self.node = node
-    clock = request.hasSentAt ? Timestamp(wire: request.sentAt) : nil
-    newest = max(request.apiVersion, 1)
-    oldest = max(request.oldestApiVersion, 1)
-  }
-
+enum JoinerCheck {
   /// - Throws: `failedPrecondition`.
-  func check(by manager: ManagerAPI.Identity, now: Timestamp) throws(WarrenError) {
+  static func check(
+    _ request: Warren_V1_JoinClusterRequest, of node: ClusterNode, by manager: ManagerAPI.Identity, now: Timestamp
+  ) throws(WarrenError) {
+    let newest = max(request.apiVersion, 1)
+    let oldest = max(request.oldestApiVersion, 1)
     let spoken = APIVersion.spoken
     guard oldest <= spoken.upperBound, newest >= spoken.lowerBound else {
       throw WarrenError(
@@ -26,8 +18,8 @@ struct JoinerCheck {
         "node \(node.id) is of warren \(node.description.warrenVersion), which speaks version \(newest) of the API, and manager \(manager.node) of warren "
           + "\(manager.version), which speaks version \(spoken.upperBound); install the same version here and there, then join again")
     }
-    guard let clock else { return }
-    let difference = ClockDifference(there: clock, here: now)
+    guard request.hasSentAt else { return }
+    let difference = ClockDifference(there: Timestamp(wire: request.sentAt), here: now)
     guard difference.isBearable else {
       throw WarrenError(
         .failedPrecondition,

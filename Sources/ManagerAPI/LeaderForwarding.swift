@@ -1,4 +1,4 @@
-package import ClusterModel
+import ClusterModel
 import ClusterSecurity
 package import ClusterStore
 package import ClusterTLS
@@ -20,18 +20,15 @@ package struct LeaderForwarding: ServerInterceptor {
   private let duties: LeaderDuties
   private let book: PeerBook
   private let credentials: CurrentCredentials
-  private let now: @Sendable () -> Timestamp
 
   package init(
-    store: ClusterStore, log: RaftMember, duties: LeaderDuties, book: PeerBook, credentials: CurrentCredentials,
-    now: @escaping @Sendable () -> Timestamp
+    store: ClusterStore, log: RaftMember, duties: LeaderDuties, book: PeerBook, credentials: CurrentCredentials
   ) {
     self.store = store
     self.log = log
     self.duties = duties
     self.book = book
     self.credentials = credentials
-    self.now = now
   }
 
   package func intercept<Input: Sendable, Output: Sendable>(
@@ -57,7 +54,8 @@ package struct LeaderForwarding: ServerInterceptor {
       let (leader, term) = try await leader(for: call), let own = credentials.value
     else { return try await next(request, context) }
     let metadata = try call.forwarding(by: own.identity)
-    let dial = ManagerDial(try HostPort(manager: leader.apiAddress), tls: ManagerTLS(credentials, now: now), timeout: nil)
+    let dial = ManagerDial(
+      try HostPort(manager: leader.apiAddress), tls: ManagerTLS(credentials, now: store.now), timeout: nil)
     return StreamingServerResponse(of: Output.self) { writer in
       try await context.whileConnected {
         try await whileLeading(in: term) {

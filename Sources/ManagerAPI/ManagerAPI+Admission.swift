@@ -35,7 +35,7 @@ extension ManagerAPI {
       throw WarrenError(.invalidArgument, "the request to join has \(size) bytes, more than \(Self.largestJoinRequest); give the node fewer labels")
     }
     let node = try ClusterNode(wire: request.node)
-    try JoinerCheck(request, of: node).check(by: identity, now: store.now())
+    try JoinerCheck.check(request, of: node, by: identity, now: store.now())
     try LabelRules.validate(node.labels, of: "node")
     let view = try await currentView()
     let issued = try await admission().join(token: request.token, request: Array(request.certificateRequest), node: node)
@@ -106,7 +106,7 @@ extension ManagerAPI {
 
   private var joinManagers: [Warren_V1_JoinManager] {
     // Who is to go may lead until it has gone.
-    store.view.nodes.filter { $0.memberID != 0 || $0.roles.contains(.manager) }.sorted { $0.id < $1.id }.map { manager in
+    store.view.nodes.filter(\.holdsLog).sorted { $0.id < $1.id }.map { manager in
       .with {
         $0.nodeID = manager.id.rawValue
         $0.apiAddress = manager.apiAddress

@@ -35,10 +35,8 @@ extension ManagerAPI {
     request: Warren_V1_AddAlertRequest, context: ServerContext
   ) async throws -> Warren_V1_AddAlertResponse {
     let receiver = try AlertReceiver(id: .random(), request)
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "AddAlert", requestID: request.requestID) { return record.objectID }
+    let id = try await once("AddAlert", request.requestID) { transaction in
       try AlertRules.add(receiver, url: request.url, sealer: sealer, in: &transaction)
-      try transaction.remember("AddAlert", requestID: request.requestID, object: receiver.id.rawValue)
       return receiver.id.rawValue
     }
     return try .with { $0.alert = try AlertRules.findAlertReceiver(id, in: store.view).answer }
@@ -48,7 +46,7 @@ extension ManagerAPI {
     request: Warren_V1_ListAlertsRequest, context: ServerContext
   ) async throws -> Warren_V1_ListAlertsResponse {
     let view = try await currentView()
-    let (page, next) = try Pager(request.page).page(Array(view.alertReceivers), by: \.name) { $0.answer }
+    let (page, next) = try Pager(request.page).page(view.alertReceivers, by: \.name) { $0.answer }
     return .with {
       $0.alerts = page
       $0.nextPageToken = next
@@ -68,13 +66,9 @@ extension ManagerAPI {
   package func deleteAlert(
     request: Warren_V1_DeleteAlertRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteAlertResponse {
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "DeleteAlert", requestID: request.requestID) {
-        return record.objectID
-      }
+    let id = try await once("DeleteAlert", request.requestID) { transaction in
       let receiver = try AlertRules.findAlertReceiver(request.name, in: transaction.view)
       try transaction.remove(receiver)
-      try transaction.remember("DeleteAlert", requestID: request.requestID, object: receiver.id.rawValue)
       return receiver.id.rawValue
     }
     return .with { $0.id = id }

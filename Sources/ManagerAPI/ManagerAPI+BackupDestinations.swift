@@ -20,12 +20,11 @@ extension ManagerAPI {
         if request.update, !request.hasAccess { return nil }
         return try await RepositoryTrial(BackupAccess(wire: request.access), for: draft, try backupContext())
       }
-      try await store.update { transaction in
-        if try transaction.outcome(of: method, requestID: request.requestID) != nil { return }
+      try await once(method, request.requestID) { transaction in
         var destination = try BackupDestination(request, in: transaction.view)
         if let trial { destination.sealedCredentials = try sealer.seal(trial.credentials, in: transaction.view) }
         try BackupRecords.store(destination, in: &transaction)
-        try transaction.remember(method, requestID: request.requestID, object: destination.id.rawValue)
+        return destination.id.rawValue
       }
       response.triedNodes = trial?.nodes.map(\.rawValue) ?? []
       response.notes = trial?.notes ?? []
@@ -38,11 +37,10 @@ extension ManagerAPI {
   package func deleteBackupDestination(
     request: Warren_V1_DeleteBackupDestinationRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteBackupDestinationResponse {
-    try await store.update { transaction in
-      if try transaction.outcome(of: "DeleteBackupDestination", requestID: request.requestID) != nil { return }
+    try await once("DeleteBackupDestination", request.requestID) { transaction in
       let destination = try transaction.view.findBackupDestination(request.name)
       try transaction.remove(destination)
-      try transaction.remember("DeleteBackupDestination", requestID: request.requestID, object: destination.id.rawValue)
+      return destination.id.rawValue
     }
     return .init()
   }

@@ -12,8 +12,8 @@ extension ManagerAPI {
     request: Warren_V1_AddCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_AddCertificateResponse {
     let dns = request.hasDns ? DNSChallenge(wire: request.dns) : nil
-    let id = try await changeCertificate("AddCertificate", requestID: request.requestID) {
-      try CertificateChanges.addCertificate(names: request.names, dns: dns, sealer: sealer, in: &$0)
+    let id = try await once("AddCertificate", request.requestID) {
+      try CertificateChanges.addCertificate(names: request.names, dns: dns, sealer: sealer, in: &$0).rawValue
     }
     return try .with { $0.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view) }
   }
@@ -22,11 +22,11 @@ extension ManagerAPI {
     request: Warren_V1_ImportCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_ImportCertificateResponse {
     var response = Warren_V1_ImportCertificateResponse()
-    let id = try await changeCertificate("ImportCertificate", requestID: request.requestID) {
+    let id = try await once("ImportCertificate", request.requestID) {
       let result = try CertificateChanges.importCertificate(
         chain: Array(request.chain), key: Array(request.key), sealer: sealer, now: store.now(), in: &$0)
       response.warnings = result.warnings
-      return result.id
+      return result.id.rawValue
     }
     response.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view)
     return response
@@ -46,8 +46,8 @@ extension ManagerAPI {
   package func renewCertificate(
     request: Warren_V1_RenewCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_RenewCertificateResponse {
-    let id = try await changeCertificate("RenewCertificate", requestID: request.requestID) {
-      try CertificateChanges.requestOrder(of: request.name, now: store.now(), in: &$0)
+    let id = try await once("RenewCertificate", request.requestID) {
+      try CertificateChanges.requestOrder(of: request.name, now: store.now(), in: &$0).rawValue
     }
     return try .with { $0.certificate = try CertificateQueries.certificateStatus(id, now: store.now(), in: store.view) }
   }
@@ -55,22 +55,9 @@ extension ManagerAPI {
   package func deleteCertificate(
     request: Warren_V1_DeleteCertificateRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteCertificateResponse {
-    let id = try await changeCertificate("DeleteCertificate", requestID: request.requestID) {
-      try CertificateChanges.deleteCertificate(request.name, force: request.force, now: store.now(), in: &$0)
+    let id = try await once("DeleteCertificate", request.requestID) {
+      try CertificateChanges.deleteCertificate(request.name, force: request.force, now: store.now(), in: &$0).rawValue
     }
     return .with { $0.id = id }
-  }
-
-  /// Makes the change once for a request id.
-  /// - Returns: the certificate's id.
-  private func changeCertificate(
-    _ method: String, requestID: String, _ change: (inout StoreTransaction) throws -> IngressCertificate.ID
-  ) async throws -> String {
-    try await store.update { transaction in
-      if let record = try transaction.outcome(of: method, requestID: requestID) { return record.objectID }
-      let id = try change(&transaction).rawValue
-      try transaction.remember(method, requestID: requestID, object: id)
-      return id
-    }
   }
 }

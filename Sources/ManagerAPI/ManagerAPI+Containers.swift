@@ -20,7 +20,7 @@ extension ManagerAPI {
   package func copyToTask(
     request: RPCAsyncSequence<Warren_V1_CopyToTaskRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_CopyToTaskResponse {
-    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_CopyToTaskRequest, any Error>>(request.makeAsyncIterator())
+    let requests = SerialIterator(over: request)
     guard case .start(let start) = try await requests.next()?.input else {
       throw WarrenError(.invalidArgument, "the call does not begin with start; it names the destination; send it first")
     }

@@ -21,13 +21,12 @@ extension ManagerAPI {
     if let grace, grace < .zero || grace > .seconds(24 * 3600) {
       throw WarrenError(.invalidArgument, "the stop timeout is out of range; nothing was changed; use 0s to 24h")
     }
-    try await store.update { transaction in
-      if try transaction.outcome(of: "ControlServices", requestID: request.requestID) != nil { return }
+    try await once("ControlServices", request.requestID) { transaction in
       for name in request.services {
         try ControlRules.control(
           try transaction.view.findService(name), action, grace: grace, now: store.now(), in: &transaction)
       }
-      try transaction.remember("ControlServices", requestID: request.requestID, object: "")
+      return ""
     }
     let view = store.view
     let services = try request.services.map { Self.answer(try view.findService($0), in: view, isListed: true) }

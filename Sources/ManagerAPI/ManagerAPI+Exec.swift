@@ -9,7 +9,7 @@ extension ManagerAPI {
     request: RPCAsyncSequence<Warren_V1_ExecRequest, any Error>, response: RPCWriter<Warren_V1_ExecResponse>, context: ServerContext
   ) async throws {
     try await context.whileConnected {
-      let requests = SerialIterator<RPCAsyncSequence<Warren_V1_ExecRequest, any Error>>(request.makeAsyncIterator())
+      let requests = SerialIterator(over: request)
       guard case .start(let start) = try await requests.next()?.input else {
         throw WarrenError(.invalidArgument, "the call does not begin with start; it says what to run and where; send it first")
       }
@@ -54,7 +54,7 @@ extension ManagerAPI {
     }
     let service = try view.findService(start.service)
     let running = view.tasks(ofService: service.id).filter { $0.status.state == .running && $0.desiredState == .running }
-    let reached = running.filter { $0.nodeID.map { (try? operations(on: $0, for: "")) != nil } ?? false }
+    let reached = running.filter { $0.nodeID.map(canReach) ?? false }
     guard let task = (reached.isEmpty ? running : reached).min(by: { $0.listingKey < $1.listingKey }) else {
       throw WarrenError(
         .failedPrecondition,

@@ -11,7 +11,7 @@ extension ManagerAPI {
   package func syncFiles(
     request: RPCAsyncSequence<Warren_V1_SyncFilesRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_SyncFilesResponse {
-    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_SyncFilesRequest, any Error>>(request.makeAsyncIterator())
+    let requests = SerialIterator(over: request)
     let first = try await requests.next() ?? .init()
     let sync = try FileSync(wire: first.sync)
     try sync.validate()

@@ -11,7 +11,7 @@ extension ManagerAPI {
     let ip = try FloatingAddress.parse(request.address)
     let view = try await currentView()
     try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
-    let settings = try IngressChange(request, newID: newServiceID()).settings(in: view)
+    let settings = try IngressChange(request, newID: .random()).settings(in: view)
     let candidates = AddressChoice.candidates(for: settings, in: view)
     let probes = await probeAddress(ip, on: candidates.compactMap(view.node), within: .seconds(8))
     return try AddressChoice(ip, candidates: candidates, probes: probes, in: store.view)

@@ -1,5 +1,4 @@
 import ClusterModel
-import ClusterSecurity
 import ClusterStore
 import Containerd
 import Dispatching
@@ -31,7 +30,7 @@ extension ManagerAPI {
   package func loadImage(
     request: RPCAsyncSequence<Warren_V1_LoadImageRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_LoadImageResponse {
-    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_LoadImageRequest, any Error>>(request.makeAsyncIterator())
+    let requests = SerialIterator(over: request)
     let first = NIOLockedValueBox(try await requests.next())
     let node = try await imageNode(first.withLockedValue { $0?.nodeID ?? "" })
     let archive = AsyncThrowingStream<[UInt8], any Error> {

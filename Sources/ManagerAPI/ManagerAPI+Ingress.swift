@@ -14,7 +14,7 @@ extension ManagerAPI {
     request: Warren_V1_EnableIngressRequest, context: ServerContext
   ) async throws -> Warren_V1_EnableIngressResponse {
     let choice = try await chooseAddress(for: request)
-    let change = IngressChange(request, newID: newServiceID(), address: choice?.address)
+    let change = IngressChange(request, newID: .random(), address: choice?.address)
     let findings = try await store.update { try change.apply(to: &$0, .init(sealer: sealer, now: store.now())) }
     let view = store.view
     return .with {

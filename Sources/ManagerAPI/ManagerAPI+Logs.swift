@@ -108,7 +108,7 @@ extension ManagerAPI {
   private func comeback(of nodes: Set<NodeID>) async throws -> any Error {
     while true {
       try await Task.sleep(for: .milliseconds(500))
-      for node in nodes where (try? operations(on: node, for: "its log")) != nil {
+      for node in nodes where canReach(node) {
         return WarrenError(.unavailable, "node \(node) can be reached again; its lines were missing until now; ask for the logs once more")
       }
     }

@@ -13,10 +13,8 @@ extension ManagerAPI {
     var network = ClusterNetwork(id: .random(), name: request.name)
     (network.labels, network.isInternal) = (request.labels, request.internal)
     try network.validate()
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "CreateNetwork", requestID: request.requestID) { return record.objectID }
+    let id = try await once("CreateNetwork", request.requestID) { transaction in
       try NetworkRules.create(network, in: &transaction)
-      try transaction.remember("CreateNetwork", requestID: request.requestID, object: network.id.rawValue)
       return network.id.rawValue
     }
     let view = store.view
@@ -31,11 +29,9 @@ extension ManagerAPI {
   package func deleteNetwork(
     request: Warren_V1_DeleteNetworkRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteNetworkResponse {
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "DeleteNetwork", requestID: request.requestID) { return record.objectID }
+    let id = try await once("DeleteNetwork", request.requestID) { transaction in
       let network = try transaction.view.findNetwork(request.id)
       try NetworkRules.delete(network, in: &transaction)
-      try transaction.remember("DeleteNetwork", requestID: request.requestID, object: network.id.rawValue)
       return network.id.rawValue
     }
     return .with { $0.id = id }

@@ -3,7 +3,6 @@ import Consensus
 package import GRPCCore
 import ManagerCore
 import NodeMembership
-import Raft
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -30,7 +29,7 @@ extension ManagerAPI {
   /// The node with what this manager knows of its clock and its network.
   private func answer(_ node: ClusterNode) -> Warren_V1_Node {
     var answer = node.wire
-    if node.memberID != 0 { answer.clockProblem = overview().clockProblem(of: MemberID(rawValue: node.memberID), now: store.now()) ?? "" }
+    if node.memberID != 0 { answer.clockProblem = overview().clockProblem(of: node.member, now: store.now()) ?? "" }
     answer.networkProblem = AddressRules.networkProblem(of: node, in: store.view) ?? ""
     return answer
   }

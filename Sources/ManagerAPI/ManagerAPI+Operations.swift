@@ -80,16 +80,9 @@ extension ManagerAPI {
   func start(
     _ method: String, requestID: String, _ body: (inout StoreTransaction) throws -> [OperationID]
   ) async throws -> [Warren_V1_Operation] {
-    let ids = try await store.update { transaction in
-      if let record = try transaction.outcome(of: method, requestID: requestID) {
-        return record.objectID.split(separator: ",").map(String.init)
-      }
-      let ids = try body(&transaction).map(\.rawValue)
-      try transaction.remember(method, requestID: requestID, object: ids.joined(separator: ","))
-      return ids
-    }
+    let ids = try await once(method, requestID) { try body(&$0).map(\.rawValue).joined(separator: ",") }
     let view = store.view
-    return try ids.map { answer(try view.findOperation($0)) }
+    return try ids.split(separator: ",").map { answer(try view.findOperation(String($0))) }
   }
 
   var operationContext: OperationContext {

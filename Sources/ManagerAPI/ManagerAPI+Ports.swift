@@ -63,7 +63,7 @@ extension ManagerAPI {
   private func ask(_ node: ClusterNode, toTry probes: [PortProbe]) async throws -> [PortProbe] {
     guard !node.roles.contains(.worker), let portProbing else {
       // Its session may be on the way to a new leader.
-      while node.state == .ready, (try? operations(on: node.id, for: "")) == nil {
+      while node.state == .ready, !canReach(node.id) {
         try await Task.sleep(for: .milliseconds(100))
       }
       return try await operations(on: node.id, for: "").probePorts(probes)

@@ -15,7 +15,7 @@ extension ManagerAPI {
   package func startRun(
     request: Warren_V1_StartRunRequest, context: ServerContext
   ) async throws -> Warren_V1_StartRunResponse {
-    let start = try RunStart(request, newID: newServiceID)
+    let start = try RunStart(request, newID: ServiceID.random)
     let survey = await survey(start.pathsToSurvey(in: try await currentView()))
     let newID = TaskID.random()
     let (id, findings) = try await store.update { transaction -> (TaskID, [Finding]) in
@@ -54,7 +54,7 @@ extension ManagerAPI {
     context: ServerContext
   ) async throws {
     try await context.whileConnected {
-      let requests = SerialIterator<RPCAsyncSequence<Warren_V1_ExecRequest, any Error>>(request.makeAsyncIterator())
+      let requests = SerialIterator(over: request)
       guard case .start(let start) = try await requests.next()?.input else {
         throw WarrenError(.invalidArgument, "the call does not begin with start; it names the task; send it first")
       }

@@ -19,8 +19,7 @@ extension ManagerAPI {
     (secret.labels, secret.isMemoryOnly, secret.username) = (request.labels, request.noOffline, request.username)
     secret.versionCreatedAt = store.now()
     try secret.validate(size: request.data.count)
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "CreateSecret", requestID: request.requestID) { return record.objectID }
+    let id = try await once("CreateSecret", request.requestID) { transaction in
       if transaction.view.secret(secret.kind, named: secret.name) != nil {
         throw WarrenError(
           .alreadyExists,
@@ -29,7 +28,6 @@ extension ManagerAPI {
       }
       try SecretRules.put(
         secret, value: try sealer.seal(Array(request.data), as: secret, in: transaction.view), in: &transaction)
-      try transaction.remember("CreateSecret", requestID: request.requestID, object: secret.id.rawValue)
       return secret.id.rawValue
     }
     return try .with { $0.secret = try store.view.findSecret(secret.kind, id).wire }
@@ -105,11 +103,9 @@ extension ManagerAPI {
     request: Warren_V1_DeleteSecretRequest, context: ServerContext
   ) async throws -> Warren_V1_DeleteSecretResponse {
     let kind = try ClusterSecret.Kind(wire: request.kind)
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "DeleteSecret", requestID: request.requestID) { return record.objectID }
+    let id = try await once("DeleteSecret", request.requestID) { transaction in
       let secret = try transaction.view.findSecret(kind, request.id)
       try SecretRules.delete(secret, in: &transaction)
-      try transaction.remember("DeleteSecret", requestID: request.requestID, object: secret.id.rawValue)
       return secret.id.rawValue
     }
     return .with { $0.id = id }

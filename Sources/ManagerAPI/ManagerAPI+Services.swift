@@ -13,7 +13,7 @@ extension ManagerAPI {
   package func createService(request: Warren_V1_CreateServiceRequest, context: ServerContext) async throws -> Warren_V1_CreateServiceResponse {
     let spec = try ServiceSpec(wire: request.spec)
     try spec.validate()
-    let id = newServiceID()
+    let id = ServiceID.random()
     let yields = try await checkYields(to: [spec])
     let survey = await survey(DataSurvey.pathsToSurvey(for: [spec], in: store.view))
     let (made, findings) = try await store.update { transaction -> (ClusterService, [Finding]) in
@@ -104,13 +104,11 @@ extension ManagerAPI {
 
   /// Marks the service; the orchestrator removes its tasks, then the service itself.
   package func deleteService(request: Warren_V1_DeleteServiceRequest, context: ServerContext) async throws -> Warren_V1_DeleteServiceResponse {
-    let id = try await store.update { transaction in
-      if let record = try transaction.outcome(of: "DeleteService", requestID: request.requestID) { return record.objectID }
+    let id = try await once("DeleteService", request.requestID) { transaction in
       var service = try transaction.view.findService(request.id)
       service.deleting = true
       try transaction.put(service)
       try IngressRules.requireIngressProxy(in: transaction)
-      try transaction.remember("DeleteService", requestID: request.requestID, object: service.id.rawValue)
       return service.id.rawValue
     }
     return .with { $0.id = id }

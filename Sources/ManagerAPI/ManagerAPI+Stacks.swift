@@ -12,7 +12,7 @@ extension ManagerAPI {
   package func applyServices(
     request: Warren_V1_ApplyServicesRequest, context: ServerContext
   ) async throws -> Warren_V1_ApplyServicesResponse {
-    let deploy = try Deploy(request, newID: newServiceID)
+    let deploy = try Deploy(request, newID: ServiceID.random)
     if request.dryRun { return try await preview(deploy) }
     let outcome = try await commit("ApplyServices", requestID: request.requestID) { try deploy.decided(in: $0) }
     let view = store.view
@@ -31,7 +31,7 @@ extension ManagerAPI {
     let from = request.from == 0 ? nil : request.from
     let to = request.to == 0 ? nil : request.to
     let outcome = try await commit("RollBackStack", requestID: request.requestID) { view in
-      try Deploy(rollingBack: request.name, from: from, to: to, in: view, sealer: sealer, newID: newServiceID)
+      try Deploy(rollingBack: request.name, from: from, to: to, in: view, sealer: sealer, newID: ServiceID.random)
     }
     let view = store.view
     return .with {
@@ -74,7 +74,7 @@ extension ManagerAPI {
       $0.effects = Self.effects(of: outcome, in: transaction)
       $0.changes = findings.filter(\.isChange).map(\.text)
       $0.warnings = findings.filter { $0.isServiceWarning || $0.isAboutData && $0.severity == .warning }.map(\.text)
-      $0.volumes = placement.volumes.map(Self.answer)
+      $0.volumes = placement.volumes.map { Self.answer($0) }
       $0.resolvedPaths = outcome.paths.map { path in
         let record = placement.volumes.first { $0.id == path.record } ?? view.volume(path.record)
         return .with {

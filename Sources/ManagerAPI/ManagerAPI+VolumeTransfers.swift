@@ -36,8 +36,7 @@ extension ManagerAPI {
   package func importVolume(
     request: RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>, context: ServerContext
   ) async throws -> Warren_V1_ImportVolumeResponse {
-    let requests = SerialIterator<RPCAsyncSequence<Warren_V1_ImportVolumeRequest, any Error>>(
-      request.makeAsyncIterator())
+    let requests = SerialIterator(over: request)
     let first = try await requests.next() ?? .init()
     var importer = VolumeImporter { write in
       var next: Warren_V1_ImportVolumeRequest? = first

@@ -12,14 +12,14 @@ extension ManagerAPI {
   package func createVolume(request: Warren_V1_CreateVolumeRequest, context: ServerContext) async throws -> Warren_V1_CreateVolumeResponse {
     var volume = ClusterVolume(id: .random(), name: request.name, driver: request.driver.isEmpty ? "local" : request.driver)
     (volume.labels, volume.options) = (request.labels, VolumeOptions(request.options))
-    if !request.nodeID.isEmpty { volume.nodeID = try Self.volumeNode(request.nodeID, in: try await currentView()) }
+    if !request.nodeID.isEmpty { volume.nodeID = try await currentView().findNode(request.nodeID).idForVolumes() }
     if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
     try volume.validate()
-    let id = try await once("CreateVolume", request.requestID) { [volume] transaction in
+    let id = try await once("CreateVolume", request.requestID) { transaction in
       try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
-      return volume.id
+      return volume.id.rawValue
     }
-    return try .with { $0.volume = try answer(id) }
+    return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
   package func getVolumeByName(request: Warren_V1_GetVolumeByNameRequest, context: ServerContext) async throws -> Warren_V1_GetVolumeByNameResponse {
@@ -91,16 +91,17 @@ extension ManagerAPI {
     let name = request.name.isEmpty ? unknown.name : request.name
     let id = try await once("AdoptVolume", request.requestID) {
       try VolumeRecords.adopt(
-        VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now(), in: &$0)
+        VolumeCopy(wire: unknown), on: NodeID(unknown.nodeID), as: name, now: store.now(), in: &$0
+      ).rawValue
     }
-    return try .with { $0.volume = try answer(id) }
+    return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
   private func volumeToAdopt(_ id: String) async throws -> Warren_V1_Volume {
     guard let left = try store.view.volumeIfAny(id), left.owner?.isSuperseded == true else {
       return try await unknownVolume(id)
     }
-    _ = try Self.volumeNode(left.nodeID?.rawValue ?? "", in: store.view)
+    _ = try store.view.findNode(left.nodeID?.rawValue ?? "").idForVolumes()
     return left.wire
   }
 
@@ -109,34 +110,19 @@ extension ManagerAPI {
     let choice = try PathChoice(path: String(request.id.dropFirst(name.count + 1)), user: request.service)
     let survey = await survey([choice.path])
     let id = try await once("AdoptVolume", request.requestID) {
-      try choice.choose(try $0.view.findNode(String(name)).id, survey, in: &$0)
+      try choice.choose(try $0.view.findNode(String(name)).id, survey, in: &$0).rawValue
     }
-    return try .with { $0.volume = try answer(id) }
-  }
-
-  /// - Throws: `failedPrecondition` when it cannot be given a volume.
-  static func volumeNode(_ text: String, in view: StoreView) throws -> NodeID {
-    try view.findNode(text).idForVolumes()
+    return try .with { $0.volume = try answer(VolumeID(id)) }
   }
 
   func answer(_ id: VolumeID) throws -> Warren_V1_Volume {
     let view = store.view
-    return Self.answer(try view.findVolume(id.rawValue), VolumeUsage.volumeKeepers(in: view), .init()).withStandby(
-      among: standbys)
+    return Self.answer(try view.findVolume(id.rawValue), VolumeUsage.volumeKeepers(in: view))
+      .withStandby(among: standbys)
   }
 
   private var standbys: [VolumeID: Warren_V1_StandbyStatus] {
     conditionReader.standbys(in: store.view, now: store.now())
-  }
-
-  /// A transaction that a repeated request does not run again.
-  private func once(_ method: String, _ requestID: String, _ body: @Sendable (inout StoreTransaction) throws -> VolumeID) async throws -> VolumeID {
-    try await store.update { transaction in
-      if let record = try transaction.outcome(of: method, requestID: requestID) { return VolumeID(record.objectID) }
-      let id = try body(&transaction)
-      try transaction.remember(method, requestID: requestID, object: id.rawValue)
-      return id
-    }
   }
 
   private func unknownVolume(_ id: String, withSizes: Bool = false) async throws -> Warren_V1_Volume {
@@ -152,10 +138,8 @@ extension ManagerAPI {
     return answer
   }
 
-  static func answer(_ volume: ClusterVolume) -> Warren_V1_Volume { answer(volume, [:], .init()) }
-
-  private static func answer(
-    _ volume: ClusterVolume, _ users: [VolumeID: [String]], _ inventory: VolumeInventory
+  static func answer(
+    _ volume: ClusterVolume, _ users: [VolumeID: [String]] = [:], _ inventory: VolumeInventory = .init()
   ) -> Warren_V1_Volume {
     var answer = volume.wire
     answer.sealedOptions.removeAll()

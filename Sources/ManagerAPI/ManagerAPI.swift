@@ -3,8 +3,6 @@ package import ClusterStore
 package import Conditions
 package import Consensus
 import DataRules
-import GRPCCore
-import Logging
 package import ManagerCore
 package import NodeMembership
 package import Protection
@@ -43,7 +41,6 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
   let common: CommonSettings?
   /// Shared with the operations that this manager carries out while it leads.
   let activity: OperationActivity
-  let newServiceID: @Sendable () -> ServiceID
   /// Reaches the volumes of the local node and of `workers`, unless another is given.
   package let copier: VolumeCopier
   /// Nil for a manager that has no data directory.
@@ -58,8 +55,7 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     rollCall: @escaping @Sendable () async -> RaftOverview = { .alone }, identity: Identity,
     localNode: (any NodeOperations)?,
     workers: ConnectedWorkers = ConnectedWorkers(), nodes: NodeAdmission? = nil, common: CommonSettings? = nil,
-    activity: OperationActivity = OperationActivity(), copier: VolumeCopier? = nil,
-    newServiceID: @escaping @Sendable () -> ServiceID = { .random() }
+    activity: OperationActivity = OperationActivity(), copier: VolumeCopier? = nil
   ) {
     self.store = store
     self.log = log
@@ -72,7 +68,6 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     self.common = common
     self.activity = activity
     self.copier = copier ?? VolumeCopier { ($0 == identity.node ? localNode : nil) ?? workers.operations(on: $0) }
-    self.newServiceID = newServiceID
     conditionReader = ConditionReader(store: store, overview: overview)
   }
 
@@ -100,6 +95,12 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
     throw WarrenError(.unavailable, "node \(node) cannot be reached from \(identity.node); \(purpose) is there; ask on that node")
   }
 
+  func canReach(_ node: NodeID) -> Bool { (try? operations(on: node, for: "")) != nil }
+
   /// The manager that the caller is connected with.
   var asked: NodeID { if case .forwarded(_, by: let manager) = AuthorizedCall.current?.caller { manager.node } else { identity.node } }
+}
+
+extension SerialIterator {
+  convenience init(over source: Source) { self.init(source.makeAsyncIterator()) }
 }

@@ -153,7 +153,8 @@ extension StoreView {
 
 extension Warren_V1_Event {
   fileprivate static func make(
-    _ kind: Warren_V1_ObjectKind, _ action: String, id: String, name: String = "", message: String = "", index: UInt64 = 0
+    _ kind: Warren_V1_ObjectKind, _ action: String, id: String, name: String = "", message: String = "",
+    node: NodeID? = nil, index: UInt64 = 0
   ) -> Self {
     .with {
       $0.kind = kind
@@ -161,14 +162,13 @@ extension Warren_V1_Event {
       $0.id = id
       $0.name = name
       $0.message = message
+      $0.nodeID = node?.rawValue ?? ""
       $0.index = index
     }
   }
 
   fileprivate static func make(_ task: ClusterTask, _ action: String, message: String = "", index: UInt64 = 0) -> Self {
-    var event = make(.task, action, id: task.id.rawValue, name: task.displayName, message: message, index: index)
-    event.nodeID = task.nodeID?.rawValue ?? ""
-    return event
+    make(.task, action, id: task.id.rawValue, name: task.displayName, message: message, node: task.nodeID, index: index)
   }
 
   fileprivate static func make(_ secret: ClusterSecret, _ action: String, message: String = "") -> Self {
@@ -176,9 +176,7 @@ extension Warren_V1_Event {
   }
 
   fileprivate static func make(_ volume: ClusterVolume, _ action: String, message: String = "") -> Self {
-    var event = make(.volume, action, id: volume.id.rawValue, name: volume.name, message: message)
-    event.nodeID = volume.nodeID?.rawValue ?? ""
-    return event
+    make(.volume, action, id: volume.id.rawValue, name: volume.name, message: message, node: volume.nodeID)
   }
 
   fileprivate static func make(_ deploy: StackDeploy) -> Self {
@@ -193,9 +191,9 @@ extension Warren_V1_Event {
   }
 
   fileprivate static func make(_ node: ClusterNode, _ action: String, message: String = "", index: UInt64 = 0) -> Self {
-    var event = make(.node, action, id: node.id.rawValue, name: node.description.hostname, message: message, index: index)
-    event.nodeID = node.id.rawValue
-    return event
+    make(
+      .node, action, id: node.id.rawValue, name: node.description.hostname, message: message, node: node.id,
+      index: index)
   }
 }
 

@@ -36,3 +36,19 @@ extension StoreTransaction {
     try put(record)
   }
 }
+
+extension ManagerAPI {
+  /// A transaction that a repeated request does not run again.
+  /// - Returns: the id that `change` returned, now or the first time.
+  @discardableResult
+  func once(
+    _ method: String, _ requestID: String, _ change: (inout StoreTransaction) throws -> String
+  ) async throws -> String {
+    try await store.update { transaction in
+      if let record = try transaction.outcome(of: method, requestID: requestID) { return record.objectID }
+      let id = try change(&transaction)
+      try transaction.remember(method, requestID: requestID, object: id)
+      return id
+    }
+  }
+}

@@ -25,17 +25,6 @@ struct AccessInterceptor: ServerInterceptor {
   let refresh: @Sendable () async throws -> Void
   private let throttle = NIOLockedValueBox(JoinThrottle())
 
-  init(
-    _ origin: Origin, trust: StoredTrust, now: @escaping @Sendable () -> Timestamp, uptime: @escaping @Sendable () -> ContinuousClock.Instant,
-    refresh: @escaping @Sendable () async throws -> Void
-  ) {
-    self.origin = origin
-    self.trust = trust
-    self.now = now
-    self.uptime = uptime
-    self.refresh = refresh
-  }
-
   func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingServerRequest<Input>, context: ServerContext,
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>

@@ -31,9 +31,7 @@ package struct AuthorizedCall: Sendable {
     }
     return identity.node
   }
-}
 
-extension AuthorizedCall {
   /// The node whose worker calls.
   /// - Throws: `permissionDenied` when nobody checked whose call it is, or the caller is no node.
   package static func callingNode() throws(WarrenError) -> NodeID {

@@ -3,6 +3,7 @@ import ClusterSecurity
 import ClusterStore
 import ClusterTLS
 import Consensus
+import Dispatching
 import Logging
 import ManagerAPI
 import NodeMembership
@@ -71,7 +72,7 @@ extension CertificateCalls {
   /// Of a manager, to the others.
   init(_ credentials: CurrentCredentials, ofManager own: NodeID, store: ClusterStore, book: PeerBook) {
     self.init(credentials, now: { .now }) {
-      let stored = store.view.nodes.filter { $0.isLastingManager && $0.id != own && !$0.apiAddress.isEmpty }.map(\.apiAddress).sorted()
+      let stored = store.view.managerAddresses.filter { $0.node != own }.map(\.address).sorted()
       // A manager that has not caught up yet was told when it became one.
       return stored.isEmpty ? book.entries.filter { $0.nodeID != own && !$0.apiAddress.isEmpty }.map(\.apiAddress) : stored
     }

@@ -2,7 +2,6 @@ import ClusterModel
 import ClusterSecurity
 import ClusterStore
 import Consensus
-import Crypto
 import Leader
 import Listeners
 import Logging
@@ -76,7 +75,7 @@ struct ControlPlane: Sendable {
       store: store, log: log,
       duties: LeaderDuties(
         store: store, log: log, downAfter: configuration.nodeDownAfter, sealer: SecretSealer(keys: membership.sealingKeys),
-        alertTransport: HTTPAlertTransport(), now: { .now }, logger: logger),
+        alertTransport: HTTPAlertTransport(), logger: logger),
       book: book, transport: transport, credentials: credentials, announcement: announcement)
   }
 

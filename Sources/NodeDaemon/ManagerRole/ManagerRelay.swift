@@ -32,23 +32,12 @@ struct ManagerRelay: Service {
       await withDiscardingTaskGroup { group in
         group.addTask { await mesh.run() }
         group.addTask { for await _ in mesh.changes { await announce(port: mesh.report.port) } }
-        group.addTask { await followNodes(wake) }
+        group.addTask { await store.follow([.node]) { _ in wake.yield() } }
         // A firewall may have been reloaded.
         group.addTask { while (try? await Task.sleep(for: .seconds(30))) != nil { wake.yield() } }
         var isRelaying = false
         for await _ in wakeUps { isRelaying = await reconcile(wasRelaying: isRelaying) }
       }
-    }
-  }
-
-  private func followNodes(_ wake: AsyncStream<Void>.Continuation) async {
-    while !Task.isCancelled {
-      let changes = store.watch([.node]).changes
-      wake.yield()
-      do {
-        for try await _ in changes { wake.yield() }
-        return
-      } catch { continue }
     }
   }
 

@@ -72,7 +72,8 @@ struct ManagerRole: NodeRole {
     let managers = ManagerListFeed(store: store)
     let relay = worker == nil ? ManagerRelay(configuration: configuration, store: store, logger: logger) : nil
     let prober = PortProber(node: configuration.nodeID, mesh: relay?.mesh)
-    let listening = try listen(managers, localNode: worker?.operations, prober: prober)
+    let network = try apiNetwork()
+    let server = try apiServer(on: network, managers, localNode: worker?.operations, prober: prober)
 
     var parts = RoleParts(connect: { try await WarrenClient.connected(to: configuration.socket, $0) })
     parts.foundation = control.services + [managers, ClockGuard(log: log, now: { .now }, logger: logger)]
@@ -80,7 +81,8 @@ struct ManagerRole: NodeRole {
     parts.certificateExpiries = { CertificateQueries.certificateExpiries(now: store.now(), in: store.view) }
     parts.conditions = { control.duties.conditionReader.conditions(in: store.view) }
     parts.standbyAges = { control.duties.conditionReader.standbyAges(in: store.view, now: .now) }
-    if let standing = listening.standing {
+    if let network {
+      let standing = StandingWatch(store: store, gate: network.gate, transport: control.transport)
       let others = CertificateCalls(credentials, ofManager: configuration.nodeID, store: store, book: book)
       parts.renewal = CertificateRenewal(membership, credentials, others: others, store: store, log: log, book: book, logger: logger)
       parts.serving = [standing, RecordWatch(node: configuration.nodeID, store: store, log: log, doubts: doubts)]
@@ -92,7 +94,7 @@ struct ManagerRole: NodeRole {
     if let relay { parts.serving.append(relay) }
     if worker == nil { parts.serving.append(FaultWatch(self, store: store)) }
     parts.serving += [
-      listening.server,
+      server,
       AdminDockerAPI(
         socket: configuration.socket, routes: DockerRoutes(cluster: cluster, node: configuration.nodeID, version: WarrenVersion.current),
         store: store,
@@ -108,9 +110,23 @@ struct ManagerRole: NodeRole {
     return parts
   }
 
-  private func listen(
-    _ managers: ManagerListFeed, localNode: (any NodeOperations)?, prober: PortProber
-  ) throws -> APIListening {
+  /// The API as others reach it: the port, what it shows there, and whom it believes.
+  /// - Throws: when something else listens there.
+  private func apiNetwork() throws -> APIServer.Network? {
+    // Without a certificate nobody can be let in; the log says already why there is none.
+    if credentials.value == nil { return nil }
+    let address = configuration.apiListener
+    let listener = try apiPorts?.second ?? TCPListener(host: address.host, port: address.port)
+    let trust = StoredTrust(control.store)
+    let gate = ConnectionGate(credentials: credentials, now: { .now }, logger: logger, standing: { trust.standing }) {
+      trust.verifier
+    }
+    return APIServer.Network(listener: listener, firstPort: apiPorts, gate: gate)
+  }
+
+  private func apiServer(
+    on network: APIServer.Network?, _ managers: ManagerListFeed, localNode: (any NodeOperations)?, prober: PortProber
+  ) throws -> APIServer {
     let (store, log) = (control.store, control.log)
     let workers = ConnectedWorkers()
     let sessions = WorkerSessionService(
@@ -139,10 +155,10 @@ struct ManagerRole: NodeRole {
     api.backups = backups
     control.duties.attach(backups)
     let forwarding = LeaderForwarding(
-      store: store, log: log, duties: control.duties, book: control.book, credentials: credentials, now: { .now })
-    return try APIListening(
-      configuration, api: api, store: store, credentials: credentials, transport: control.transport, ports: apiPorts,
-      services: [sessions], interceptors: [ReadConsistency(), forwarding], logger: logger)
+      store: store, log: log, duties: control.duties, book: control.book, credentials: credentials)
+    return try APIServer(
+      api: api, services: [sessions], interceptors: [ReadConsistency(), forwarding], socketPath: configuration.socket,
+      network: network, now: { .now }, logger: logger)
   }
 
   private var readyMessage: String {
@@ -155,7 +171,7 @@ struct ManagerRole: NodeRole {
       }
     return """
       \(head)
-        Cluster ID: \(membership.storage.identity.clusterID)
+        Cluster ID: \(cluster)
         Node ID: \(configuration.nodeID)
         Socket: \(configuration.socket)
 

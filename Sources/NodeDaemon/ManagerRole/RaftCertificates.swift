@@ -1,4 +1,3 @@
-import ClusterModel
 import ClusterStore
 import ClusterTLS
 import Logging

@@ -12,7 +12,7 @@ struct Readiness: Service {
   let console: Console
   let logger: Logger
   /// Whether the worker knows what it runs and holds a session. Not waited for long: without containerd a manager still serves.
-  var workerIsConnected: @Sendable () async -> Bool = { true }
+  let workerIsConnected: @Sendable () async -> Bool
 
   func run() async throws {
     do {
