@@ -54,7 +54,7 @@ package struct DataGraph {
     }
     linkNewPaths()
     linkNetworks()
-    linkRecords(all)
+    linkRecords(all, services: services)
   }
 
   // MARK: Queries
@@ -183,17 +183,25 @@ package struct DataGraph {
     }
   }
 
-  private mutating func linkRecords(_ all: [ClusterVolume]) {
+  private mutating func linkRecords(_ all: [ClusterVolume], services deployed: [ClusterService]) {
     let current = all.filter { !$0.isRetired && !$0.options.isShared }
     for directories in Dictionary(grouping: current.filter { $0.hostPath != nil }, by: \.nodeID).values {
       for outer in directories where outer.nodeID != nil {
         for inner in directories where inner.isInside(outer) { link(.record(outer.id), .contains, .record(inner.id)) }
       }
     }
-    for record in current where record.hasData && !written.contains(record.id) {
-      let readers = services(using: [record]).map(\.spec.name)
-      for name in record.lastUsers.map(\.service) where !readers.contains(name) {
-        link(.formerUser(name, record.nodeID), .writes, .record(record.id))
+    let names = Set(deployed.map(\.spec.name))
+    let stacks = Set(deployed.compactMap(\.spec.stack))
+    for record in current where record.hasData {
+      let readers = isWritten(record) ? nil : services(using: [record]).map(\.spec.name)
+      for user in record.lastUsers {
+        let former = Vertex.formerUser(user.service, record.nodeID)
+        if readers?.contains(user.service) == false {
+          link(former, .writes, .record(record.id))
+        } else if !names.contains(user.service), !stacks.contains(user.stack) {
+          // Its stack is down, and will need all of its data on one node again.
+          link(former, .reads, .record(record.id))
+        }
       }
     }
   }

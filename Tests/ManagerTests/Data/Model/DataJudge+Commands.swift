@@ -61,6 +61,7 @@ extension DataJudge {
     for service in services where change.services.contains(service.spec.name) {
       let isResolved = change.isDeploy || !uses(of: service).contains { $0.name.kind == .relative }
       if isResolved, haveAllAnswered { awaitingDeploy.remove(service.spec.name) }
+      if !haveAllAnswered { awaitingDeploy.insert(service.spec.name) }
       noteExceptions(for: service, beside: services.filter { $0.id != service.id }, change)
     }
     if isLenient { return noteSharers(among: services) }
@@ -125,6 +126,8 @@ extension DataJudge {
         let isLeft =
           name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
         if isLeft { account.entries[name] = nil }
+        // A rollback may return to the directory from before `--use-local`.
+        if name.kind == .relative, !change.isDeploy, !name.scope.hasSuffix("/0") { release(name, ifSaidIn: findings) }
         // A restored store cannot attribute a path, nor see what is out of reach.
         if entry.isUnknownToStore, place.copy == nil && name.kind != .relative || !place.isInReach {
           release(name, ifSaidIn: findings)
@@ -276,7 +279,8 @@ extension DataJudge {
       // Its slot may be running elsewhere, with other data.
       let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
       // 0.2.0 did not note whose an anonymous volume is, so it may come back as a named one.
-      if !isAnonymous, names[marker]?.contains(where: { $0.kind == .anonymous }) == true {
+      let wasAnonymous = names[marker]?.contains { $0.kind == .anonymous } == true
+      if !isAnonymous && wasAnonymous || copy.name.contains("-superseded-") {
         names[marker] = [.volume(copy.name)]
       }
       for name in names[marker] ?? [] { account.entries[name] = entry }
