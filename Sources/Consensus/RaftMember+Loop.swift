@@ -90,7 +90,7 @@ extension RaftMember {
   }
 
   private func confirm(_ read: ReadState, _ state: inout State) {
-    var numbers = NumberReader(read.context)
+    var numbers = NumberReader(read.context[...])
     guard numbers.next() == state.session, let number = numbers.next(), let asked = state.reads.removeValue(forKey: number) else { return }
     state.confirmedReads.append((read.index, asked))
   }

@@ -61,7 +61,7 @@ extension SessionTable {
 
   /// Nil when that is not what `bytes` makes.
   init?(bytes: some Collection<UInt8>) {
-    var numbers = NumberReader(bytes)
+    var numbers = NumberReader(ArraySlice(bytes))
     guard let count = numbers.next() else { return nil }
     for _ in 0..<min(count, UInt64(Self.limit)) {
       guard let id = numbers.next(), let floor = numbers.next(), let used = numbers.next(), let applied = numbers.next() else { return nil }
@@ -72,31 +72,20 @@ extension SessionTable {
       }
       sessions[id] = session
     }
-    guard numbers.isAtEnd, UInt64(sessions.count) == count else { return nil }
+    guard numbers.rest.isEmpty, UInt64(sessions.count) == count else { return nil }
   }
 }
 
 /// Reads 8 bytes at a time, little endian.
-struct NumberReader<Bytes: Collection<UInt8>> {
-  private let bytes: Bytes
-  private var position: Bytes.Index
+struct NumberReader {
+  private(set) var rest: ArraySlice<UInt8>
 
-  init(_ bytes: Bytes) {
-    self.bytes = bytes
-    position = bytes.startIndex
-  }
-
-  var isAtEnd: Bool { position == bytes.endIndex }
-  var rest: Bytes.SubSequence { bytes[position...] }
+  init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
   /// Nil when fewer than 8 bytes are left.
   mutating func next() -> UInt64? {
-    guard let end = bytes.index(position, offsetBy: 8, limitedBy: bytes.endIndex) else { return nil }
-    defer { position = end }
-    return bytes[position..<end].enumerated().reduce(0) { $0 | UInt64($1.element) << UInt64(8 * $1.offset) }
+    guard rest.count >= 8 else { return nil }
+    defer { rest = rest.dropFirst(8) }
+    return UInt64(littleEndianBytes: rest)
   }
-}
-
-extension UInt64 {
-  var littleEndianBytes: [UInt8] { stride(from: 0, to: 64, by: 8).map { UInt8(truncatingIfNeeded: self >> UInt64($0)) } }
 }

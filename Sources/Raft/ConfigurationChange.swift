@@ -52,7 +52,7 @@ extension ConfigurationChange {
     var bytes: [UInt8] = [transition.rawValue, UInt8(truncatingIfNeeded: steps.count)]
     for step in steps {
       bytes.append(step.kind.rawValue)
-      for shift in stride(from: 0, to: 64, by: 8) { bytes.append(UInt8(truncatingIfNeeded: step.member.rawValue >> UInt64(shift))) }
+      bytes += step.member.rawValue.littleEndianBytes
     }
     return bytes + context
   }
@@ -66,8 +66,7 @@ extension ConfigurationChange {
     for place in 0..<Int(bytes[1]) {
       let start = 2 + 9 * place
       guard let kind = Step.Kind(rawValue: bytes[start]) else { throw .malformed }
-      var member: UInt64 = 0
-      for offset in 0..<8 { member |= UInt64(bytes[start + 1 + offset]) << UInt64(8 * offset) }
+      let member = UInt64(littleEndianBytes: bytes[(start + 1)...])
       steps.append(Step(kind, MemberID(rawValue: member)))
     }
     context = Array(bytes[(2 + 9 * steps.count)...])

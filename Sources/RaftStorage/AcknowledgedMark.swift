@@ -56,8 +56,6 @@ final class AcknowledgedMark: Sendable {
 
   /// What is written: these, and a checksum of all but the first.
   private static func numbers(_ magic: UInt64, _ content: UInt64...) -> [UInt64] {
-    var checksum = CRC32C()
-    for number in content { checksum.update(number) }
-    return [magic] + content + [UInt64(checksum.value)]
+    [magic] + content + [UInt64(CRC32C.checksum(of: content))]
   }
 }

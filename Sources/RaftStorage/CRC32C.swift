@@ -4,6 +4,13 @@ struct CRC32C {
 
   var value: UInt32 { ~state }
 
+  static func checksum(of numbers: [UInt64], and bytes: [UInt8] = []) -> UInt32 {
+    var checksum = CRC32C()
+    for number in numbers { checksum.update(number) }
+    checksum.update(bytes)
+    return checksum.value
+  }
+
   mutating func update(_ bytes: [UInt8]) {
     bytes.withUnsafeBytes { buffer in
       var position = 0

@@ -6,9 +6,7 @@ extension ConfigurationState {
     var bytes: [UInt8] = []
     for members in [voters, votersOutgoing, learners, learnersNext] {
       bytes.append(UInt8(truncatingIfNeeded: members.count))
-      for member in members {
-        for shift in stride(from: 0, to: 64, by: 8) { bytes.append(UInt8(truncatingIfNeeded: member.rawValue >> UInt64(shift))) }
-      }
+      for member in members { bytes += member.rawValue.littleEndianBytes }
     }
     return bytes + [autoLeave ? 1 : 0]
   }
@@ -20,7 +18,7 @@ extension ConfigurationState {
       guard let count = rest.popFirst(), rest.count >= 8 * Int(count) else { return nil }
       var members: MemberSet = []
       for _ in 0..<count {
-        members.insert(MemberID(rawValue: rest.prefix(8).enumerated().reduce(0) { $0 | UInt64($1.element) << UInt64(8 * $1.offset) }))
+        members.insert(MemberID(rawValue: UInt64(littleEndianBytes: rest)))
         rest = rest.dropFirst(8)
       }
       return members

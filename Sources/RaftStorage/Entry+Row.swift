@@ -4,14 +4,7 @@ import Raft
 
 extension Entry {
   /// Of everything in the entry, so that a row that took another's place is noticed too.
-  var checksum: UInt32 {
-    var checksum = CRC32C()
-    checksum.update(index)
-    checksum.update(term)
-    checksum.update(UInt64(kind.rawValue))
-    checksum.update(data)
-    return checksum.value
-  }
+  var checksum: UInt32 { CRC32C.checksum(of: [index, term, UInt64(kind.rawValue)], and: data) }
 
   init(_ row: Row, _ location: LogLocation) throws {
     // Other types than those written are damage too, not a reason to trap.

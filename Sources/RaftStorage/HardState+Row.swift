@@ -2,11 +2,7 @@ import GRDB
 import Raft
 
 extension HardState {
-  var checksum: UInt32 {
-    var checksum = CRC32C()
-    for number in [term, vote.rawValue, commit] { checksum.update(number) }
-    return checksum.value
-  }
+  var checksum: UInt32 { CRC32C.checksum(of: [term, vote.rawValue, commit]) }
 
   /// Empty when none was written yet.
   static func read(_ database: Database, _ location: LogLocation) throws -> HardState {

@@ -1,7 +1,6 @@
 package import ClusterModel
 import FoundationEssentials
 import GRDB
-import NIOConcurrencyHelpers
 package import Raft
 
 /// A snapshot that comes from the leader is kept beside the current one until all of it is there. What it is and what there is of it survive
@@ -14,19 +13,17 @@ extension LogDatabase {
     guard info.index > snapshot.index else {
       throw WarrenError(.failedPrecondition, "There is a snapshot of entry \(snapshot.index) already; one of entry \(info.index) brings nothing.")
     }
-    return try location.translating {
-      try queue.write { database in
-        let earlier = try LogSnapshotInfo.readIncoming(database, location)
-        if earlier == info { return try info.countChunks(database) }
-        try database.execute(sql: LogSchema.incomingTable)
-        try info.insert(into: database, table: "incoming_snapshot")
-        // What came of the earlier one, unless the log got as far by itself and those are the current one's by now; and what there is of the same
-        // entry, but of something else.
-        try database.execute(
-          sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
-          arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])
-        return 0
-      }
+    return try write { database in
+      let earlier = try LogSnapshotInfo.readIncoming(database, location)
+      if earlier == info { return try info.countChunks(database) }
+      try database.execute(sql: LogSchema.incomingTable)
+      try info.insert(into: database, table: "incoming_snapshot")
+      // What came of the earlier one, unless the log got as far by itself and those are the current one's by now; and what there is of the same
+      // entry, but of something else.
+      try database.execute(
+        sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
+        arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])
+      return 0
     }
   }
 
@@ -42,7 +39,7 @@ extension LogDatabase {
       for number in 0..<info.chunks { size += try readSnapshotChunk(number, of: info).count }
       guard size == info.size else { throw location.damage("the snapshot at entry \(info.index) is not as long as the leader's.") }
     } catch {
-      try location.translating { try queue.write { try LogSnapshotInfo.forgetIncoming($0) } }
+      try write { try LogSnapshotInfo.forgetIncoming($0) }
       throw error
     }
   }

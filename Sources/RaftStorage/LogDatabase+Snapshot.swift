@@ -88,7 +88,7 @@ extension LogDatabase {
     }
   }
 
-  private func write<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
+  func write<Result>(_ body: (Database) throws -> Result) throws(WarrenError) -> Result {
     try location.translating { try queue.write(body) }
   }
 }

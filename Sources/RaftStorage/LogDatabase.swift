@@ -39,12 +39,11 @@ package final class LogDatabase: MemberStorage {
   ) throws -> LogDatabase {
     let location = LogLocation(dataDirectory: dataDirectory)
     try FileSystem.makeDirectories(dataDirectory)
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: dataDirectory)
+    let lock = try location.lock()
     if exists(dataDirectory: dataDirectory) {
       throw WarrenError(
         .alreadyExists, "\(location.directory) already holds a cluster's log. Start it with: warren start --data-dir \(dataDirectory)")
     }
-    try FileSystem.removeDirectory(location.unfinished)
     let beginning = LogSnapshotInfo(
       index: 0, term: 0, configuration: ConfigurationState(voters: founders ?? [MemberID(rawValue: identity.memberID)]), size: 0)
     try location.translating { try LogSchema.build(in: location.unfinished, identity: identity, snapshot: beginning) { _ in } }
@@ -60,7 +59,7 @@ package final class LogDatabase: MemberStorage {
     guard exists(dataDirectory: dataDirectory) else {
       throw WarrenError(.notFound, "\(dataDirectory) holds no cluster. Make one with: warren cluster init --data-dir \(dataDirectory)")
     }
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: dataDirectory)
+    let lock = try location.lock()
     return try LogDatabase(location: location, lock: lock, logger: logger)
   }
 

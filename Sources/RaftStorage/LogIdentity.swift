@@ -18,12 +18,6 @@ package struct LogIdentity: Sendable, Equatable {
   var alone: ConfigurationState { ConfigurationState(voters: [MemberID(rawValue: memberID)]) }
 
   func checksum(format: UInt64) -> UInt32 {
-    var checksum = CRC32C()
-    checksum.update(format)
-    checksum.update(memberID)
-    checksum.update(Array(clusterID.rawValue.utf8))
-    checksum.update([0])
-    checksum.update(Array(nodeID.rawValue.utf8))
-    return checksum.value
+    CRC32C.checksum(of: [format, memberID], and: Array("\(clusterID.rawValue)\0\(nodeID.rawValue)".utf8))
   }
 }

@@ -19,9 +19,12 @@ package struct LogLocation: Sendable {
   package var database: String { directory + "/log.sqlite" }
   var writeAheadLog: String { database + "-wal" }
   var mark: String { directory + "/log.mark" }
-  var lock: String { dataDirectory + "/raft.lock" }
   /// Holds a database being made; it becomes `directory` when it is whole.
   var unfinished: String { dataDirectory + "/raft.unfinished" }
+
+  func lock() throws -> DirectoryLock {
+    try DirectoryLock(path: dataDirectory + "/raft.lock", dataDirectory: dataDirectory)
+  }
 
   /// Where the number-th log was moved that a recovery replaced.
   func setAside(_ number: Int) -> String { "\(directory).old-\(number)" }

@@ -23,7 +23,6 @@ package struct LogBeginning: Sendable {
   func build(_ location: LogLocation) throws(WarrenError) {
     let info = LogSnapshotInfo(index: index, term: term, configuration: identity.alone, size: state.count)
     try location.translating {
-      try FileSystem.removeDirectory(location.unfinished)
       try LogSchema.build(in: location.unfinished, identity: identity, snapshot: info) { database in
         for number in 0..<info.chunks { try info.insertChunk(number, Array(state[info.range(ofChunk: number)]), into: database) }
         try HardState(term: term, vote: .none, commit: index).insert(into: database)
@@ -37,22 +36,20 @@ extension LogDatabase {
   /// - Throws: `.alreadyExists` when there is one; `.resourceExhausted` when the disk is full.
   package static func found(_ beginning: LogBeginning, dataDirectory: String) throws {
     let location = LogLocation(dataDirectory: dataDirectory)
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     if exists(dataDirectory: dataDirectory) { throw WarrenError(.alreadyExists, "\(location.directory) already holds a cluster's log") }
     try beginning.build(location)
     try FileSystem.rename(location.unfinished, to: location.directory)
     try FileSystem.sync(dataDirectory)
   }
-}
 
-extension LogDatabase {
   /// Keeps a log aside that counts no more: there is none afterwards. Nothing is done when there is none.
   /// - Throws: `.failedPrecondition` while it is in use.
   package static func giveUp(dataDirectory: String) throws {
     let location = LogLocation(dataDirectory: dataDirectory)
     guard FileSystem.exists(location.directory) else { return }
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     var number = 1
     while FileSystem.exists("\(location.directory).given-up-\(number)") { number += 1 }
@@ -78,7 +75,7 @@ extension LogRecovery {
   /// Reads it, without changing anything.
   /// - Throws: as `inspect`.
   package func read() throws -> Content {
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: location.dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     return try content()
   }
@@ -88,7 +85,7 @@ extension LogRecovery {
   /// - Returns: where the old files are now.
   /// - Throws: `.failedPrecondition` while a warren has it open; `.dataLoss` when not even its beginning can be read.
   package func refound(_ beginning: (Content) throws -> LogBeginning) throws -> String {
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: location.dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     let new = try beginning(try content())
     try new.build(location)

@@ -18,7 +18,7 @@ extension LogRecovery {
     guard LogDatabase.exists(dataDirectory: location.dataDirectory) else {
       throw WarrenError(.notFound, "\(location.dataDirectory) holds no cluster's log: there is nothing to replace")
     }
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: location.dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     try undoInterrupted()
     if let (old, configuration) = try? readCopy({ (try LogSchema.readIdentity($0, location), try? LogSnapshotInfo.read($0, location).configuration) })
@@ -30,7 +30,6 @@ extension LogRecovery {
           "The log in \(location.directory) is that of the only manager: nobody else has what is in it. See: \(location.recoverCommand)")
       }
     }
-    try FileSystem.removeDirectory(location.unfinished)
     let beginning = LogSnapshotInfo(index: 0, term: 0, configuration: ConfigurationState(), size: 0)
     try location.translating { try LogSchema.build(in: location.unfinished, identity: identity, snapshot: beginning) { _ in } }
     return try replace()

@@ -29,7 +29,7 @@ package struct LogRecovery: Sendable {
   /// Looks, without changing anything.
   /// - Throws: `.failedPrecondition` while a warren has the log open; `.dataLoss` when not even the beginning can be read.
   package func inspect() throws -> Report {
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: location.dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     return try salvage().report
   }
@@ -37,13 +37,12 @@ package struct LogRecovery: Sendable {
   /// Puts a new log with the intact entries in the damaged one's place. After a crash meanwhile the log is still refused, and this can be run again.
   /// - Throws: `.failedPrecondition` for one of several managers, which has to `rejoin`.
   package func recover() throws -> Report {
-    let lock = try DirectoryLock(path: location.lock, dataDirectory: location.dataDirectory)
+    let lock = try location.lock()
     defer { lock.release() }
     var (report, snapshot, entries, hardState) = try salvage()
     if report.isAmongOthers {
       throw WarrenError(.failedPrecondition, "The log in \(location.directory) is not recovered in part. \(location.adviceAmongOthers)")
     }
-    try FileSystem.removeDirectory(location.unfinished)
     try location.translating {
       try LogSchema.build(in: location.unfinished, identity: report.identity, snapshot: snapshot.info) { database in
         for (number, chunk) in snapshot.chunks.enumerated() { try snapshot.info.insertChunk(number, chunk, into: database) }

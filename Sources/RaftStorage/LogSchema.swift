@@ -31,9 +31,10 @@ enum LogSchema {
     return queue
   }
 
-  /// Makes a database in a new directory and closes it, whole and synced.
+  /// Makes a database in a new directory, which replaces any that is there, and closes it, whole and synced.
   static func build(in directory: String, identity: LogIdentity, snapshot: LogSnapshotInfo, fill: (Database) throws -> Void) throws {
     let location = directory + "/log.sqlite"
+    try FileSystem.removeDirectory(directory)
     try FileSystem.makePrivateDirectory(directory)
     try FileSystem.makePrivateFile(location)
     let queue = try connect(to: location)

@@ -4,17 +4,12 @@ import Raft
 
 extension LogSnapshotInfo {
   var checksum: UInt32 {
-    var checksum = CRC32C()
-    for number in [index, term, UInt64(size), UInt64(chunks)] { checksum.update(number) }
-    checksum.update(configuration.bytes)
-    return checksum.value
+    CRC32C.checksum(of: [index, term, UInt64(size), UInt64(chunks)], and: configuration.bytes)
   }
 
   /// Of the first format, which knew neither terms nor members.
   static func firstFormatChecksum(index: LogIndex, size: Int) -> UInt32 {
-    var checksum = CRC32C()
-    for number in [index, 1, UInt64(size), UInt64((size + chunkSize - 1) / chunkSize)] { checksum.update(number) }
-    return checksum.value
+    CRC32C.checksum(of: [index, 1, UInt64(size), UInt64((size + chunkSize - 1) / chunkSize)])
   }
 
   static func read(_ database: Database, _ location: LogLocation, table: String = "snapshot") throws -> LogSnapshotInfo {
@@ -40,11 +35,7 @@ extension LogSnapshotInfo {
   }
 
   static func checksum(index: UInt64, number: Int, data: [UInt8]) -> UInt32 {
-    var checksum = CRC32C()
-    checksum.update(index)
-    checksum.update(UInt64(number))
-    checksum.update(data)
-    return checksum.value
+    CRC32C.checksum(of: [index, UInt64(number)], and: data)
   }
 
   func readChunk(_ number: Int, _ database: Database, _ location: LogLocation) throws -> [UInt8] {

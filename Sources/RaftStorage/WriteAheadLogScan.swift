@@ -49,8 +49,6 @@ struct WriteAheadLogScan {
     var first: UInt32 = 0
     var second: UInt32 = 0
 
-    init(bigEndian: Bool) { self.bigEndian = bigEndian }
-
     mutating func add(_ buffer: UnsafeRawBufferPointer, _ range: Range<Int>) {
       for offset in stride(from: range.lowerBound, to: range.upperBound, by: 8) {
         let a = buffer.loadUnaligned(fromByteOffset: offset, as: UInt32.self)

@@ -68,7 +68,7 @@ extension Simulation {
     guard !ready.isEmpty else { return }
     node.readsToServe.removeAll { $0.index <= node.appliedIndex }
     for state in ready {
-      guard let read = node.reads.removeValue(forKey: UInt64(littleEndianBytes: state.context)) else { continue }
+      guard let read = node.reads.removeValue(forKey: UInt64(littleEndianBytes: state.context[...])) else { continue }
       answer(read.client, read.attempt, node.registers.values[read.key])
     }
   }

@@ -40,11 +40,3 @@ extension Message {
     return text
   }
 }
-
-extension UInt64 {
-  var littleEndianBytes: [UInt8] { stride(from: UInt64(0), to: 64, by: 8).map { UInt8(truncatingIfNeeded: self >> $0) } }
-
-  init(littleEndianBytes bytes: [UInt8]) {
-    self = bytes.prefix(8).enumerated().reduce(0) { $0 | UInt64($1.element) << UInt64(8 * $1.offset) }
-  }
-}
