@@ -14,15 +14,10 @@ struct ProposalEnvelope: Sendable, Equatable {
   private static let mark: [UInt8] = [0, 1]
   static let overhead = mark.count + 24
 
-  init(session: UInt64, sequence: UInt64, floor: UInt64, command: [UInt8]) {
-    self.session = session
-    self.sequence = sequence
-    self.floor = floor
-    self.command = command
-  }
-
   var bytes: [UInt8] { Self.mark + session.littleEndianBytes + sequence.littleEndianBytes + floor.littleEndianBytes + command }
+}
 
+extension ProposalEnvelope {
   /// Nil when it is a bare command.
   init?(_ data: [UInt8]) {
     guard data.starts(with: Self.mark) else { return nil }

@@ -79,7 +79,7 @@ extension RaftMember {
       return deliver(ready.messagesAfterAppend, &state)
     }
     if ready.snapshot != nil { state.incoming?.isTaken = true }
-    let snapshot = ready.snapshot.flatMap { _ in state.incoming?.info }
+    let snapshot = ready.snapshot.flatMap { _ in state.incoming?.offer.info }
     state.writes.append(
       WriteJob(snapshot: snapshot, write: LogWrite(hardState: hardState, entries: ready.entries), messages: ready.messagesAfterAppend))
     if !state.isWriting {

@@ -24,21 +24,6 @@ package struct RaftOverview: Sendable {
   /// The leaders that others have recently said they follow.
   package var reportedLeaders: [MemberID: MemberID] = [:]
 
-  package init(
-    own: MemberID, leader: MemberID, isLeader: Bool, term: Term, configuration: ConfigurationState, isChangingMembers: Bool, commit: LogIndex,
-    matches: [MemberID: LogIndex], silence: [MemberID: Duration]
-  ) {
-    self.own = own
-    self.leader = leader
-    self.isLeader = isLeader
-    self.term = term
-    self.configuration = configuration
-    self.isChangingMembers = isChangingMembers
-    self.commit = commit
-    self.matches = matches
-    self.silence = silence
-  }
-
   /// A cluster of one.
   package static var alone: RaftOverview {
     RaftOverview(

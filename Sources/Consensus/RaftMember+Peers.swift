@@ -66,10 +66,10 @@ extension RaftMember: RaftTransportUser {
   }
 
   package func readSnapshotChunk(_ number: Int, of offer: SnapshotOffer) async throws -> [UInt8] {
-    let info = LogSnapshotInfo(
-      index: offer.metadata.index, term: offer.metadata.term, configuration: offer.metadata.configuration, size: offer.size)
-    return try await withCheckedThrowingContinuation { continuation in
-      snapshotThread.async { continuation.resume(with: Result { try self.storage.readSnapshotChunk(number, of: info) }) }
+    try await withCheckedThrowingContinuation { continuation in
+      snapshotThread.async {
+        continuation.resume(with: Result { try self.storage.readSnapshotChunk(number, of: offer.info) })
+      }
     }
   }
 
@@ -110,7 +110,7 @@ extension RaftMember: RaftTransportUser {
     guard let incoming else { return offer.chunks }
     if let stored = incoming.stored { return stored }
     // Some of it may have come before this process was started.
-    let stored = try await onDisk { try $0.receiveSnapshot(incoming.info) }
+    let stored = try await onDisk { try $0.receiveSnapshot(offer.info) }
     return try state.withLockedValue { state in
       guard state.incoming?.offer == offer else { throw Self.notAwaited }
       let known = state.incoming?.stored ?? stored
@@ -120,13 +120,12 @@ extension RaftMember: RaftTransportUser {
   }
 
   package func storeSnapshotChunk(_ number: Int, _ data: [UInt8], of offer: SnapshotOffer) async throws {
-    let info = try state.withLockedValue { state in
+    try state.withLockedValue { state in
       guard let incoming = state.incoming, incoming.offer == offer, number == incoming.stored, !incoming.isTaken else { throw Self.notAwaited }
-      return incoming.info
     }
     let size = number == offer.chunks - 1 ? offer.size - number * offer.chunkSize : offer.chunkSize
     guard data.count == size else { throw Self.notAwaited }
-    try await onDisk { try $0.writeSnapshotChunk(number, data, of: info) }
+    try await onDisk { try $0.writeSnapshotChunk(number, data, of: offer.info) }
     try state.withLockedValue { state in
       guard state.incoming?.offer == offer, state.incoming?.stored == number else { throw Self.notAwaited }
       state.incoming?.stored = number + 1

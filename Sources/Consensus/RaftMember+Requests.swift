@@ -1,6 +1,5 @@
 import ClusterModel
 import Dispatch
-import NIOConcurrencyHelpers
 package import Raft
 import RaftStorage
 import RaftTransport
@@ -131,7 +130,7 @@ extension RaftMember {
         let number = state.nextSequence
         state.nextSequence += 1
         state.reads[number] = Read(continuation: continuation, askedAt: state.now, expiresAt: now() + timing.requestTime)
-        state.node.readIndex(context: State.readContext(number, session: state.session))
+        ask(number, &state)
         return nil
       }
       if let refused { continuation.resume(throwing: refused) }

@@ -55,11 +55,6 @@ extension RaftMember {
     var stored: Int?
     /// It was handed to the log and takes its place.
     var isTaken = false
-
-    var info: LogSnapshotInfo {
-      LogSnapshotInfo(
-        index: offer.metadata.index, term: offer.metadata.term, configuration: offer.metadata.configuration, size: offer.size)
-    }
   }
 
   struct State {
@@ -140,14 +135,6 @@ extension RaftMember {
     /// To be called once the state is free again.
     var answers: [@Sendable () -> Void] = []
 
-    init(node: RawNode, session: UInt64, applied: LogIndex, configuration: ConfigurationState, snapshots: SnapshotSchedule) {
-      self.node = node
-      self.session = session
-      self.applied = applied
-      self.configuration = configuration
-      self.snapshots = snapshots
-    }
-
     /// It takes less time to apply what waits than to wake a thread for it, and a single caller waits at most, so that nothing would go on
     /// meanwhile. Only commands: a change of members waits for the disk. At a leader the caller must be its own: the message that tells another
     /// member of the commit would wait for the thread that applies.
@@ -191,5 +178,11 @@ extension RaftMember {
 
     /// Whether some other voter could lead.
     var hasOtherVoters: Bool { node.configuration.voters.members.contains { $0 != node.id } }
+  }
+}
+
+extension SnapshotOffer {
+  var info: LogSnapshotInfo {
+    LogSnapshotInfo(index: metadata.index, term: metadata.term, configuration: metadata.configuration, size: size)
   }
 }

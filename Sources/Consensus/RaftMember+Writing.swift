@@ -95,7 +95,7 @@ extension RaftMember {
 
   /// Alone, the beginning of a new term is what shows that there is room.
   private func lookForRoom() {
-    if state.withLockedValue({ $0.isAlone }) {
+    if isAlone {
       return change { state in
         guard state.isDiskFull else { return }
         // Alone, no tick sees to that.

@@ -75,7 +75,7 @@ package final class RaftMember: ReplicatedLog, Sendable {
       member.change { $0.node.campaign() }
       // Everything in the log is committed by the first entry of the new term, and a read is answered after that. Unless there is a change
       // in it that this member was not alone after.
-      do { _ = try await member.readBarrier() } catch  where !member.state.withLockedValue({ $0.isAlone }) {}
+      do { _ = try await member.readBarrier() } catch  where !member.isAlone {}
     }
     logger.info(
       "log.opened", metadata: ["index": "\(storage.lastIndex)", "snapshot": "\(storage.snapshot.index)", "term": "\(storage.hardState.term)"])

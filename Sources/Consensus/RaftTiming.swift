@@ -1,5 +1,3 @@
-import ClusterModel
-
 /// How fast members notice that another one is gone, in ticks of Raft's clock.
 package struct RaftTiming: Sendable, Hashable {
   /// Nil: nobody but `RaftMember.tick()` moves the clock, as in tests.

@@ -1,5 +1,6 @@
 package import ClusterModel
 import Glibc
+import NIOCore
 
 /// A listening TCP socket. It never calls getaddrinfo(3), which refuses the wildcard address of a family that the host
 /// has no address in.
@@ -57,37 +58,19 @@ package struct TCPListener: Sendable {
       var only: CInt = host.isEmpty ? 0 : 1
       setsockopt(socket, CInt(IPPROTO_IPV6), IPV6_V6ONLY, &only, socklen_t(MemoryLayout<CInt>.size))
     }
-    var storage = sockaddr_storage()
-    let length = withUnsafeMutableBytes(of: &storage) { fill($0, family, host: host, port: port) }
-    guard let length else {
+    let ip = !host.isEmpty ? host : family == AF_INET6 ? "::" : "0.0.0.0"
+    // NIO would pass an address with a scope to getaddrinfo(3).
+    guard !ip.contains("%"), let address = try? SocketAddress(ipAddress: ip, port: port & 0xffff) else {
       close(socket)
       throw WarrenError(.invalidArgument, "\(name) cannot be listened on; \(host.quoted) is not an IP address; give one of this machine")
     }
-    let bound = withUnsafePointer(to: &storage) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(socket, $0, length) } }
+    let bound = address.withSockAddr { bind(socket, $0, socklen_t($1)) }
     guard bound == 0, Glibc.listen(socket, 512) == 0 else {
       let failure = failure(name, purpose)
       close(socket)
       throw failure
     }
     return (socket, Self.port(of: socket) ?? port)
-  }
-
-  /// Nil when the host is no address of this family.
-  private static func fill(_ bytes: UnsafeMutableRawBufferPointer, _ family: CInt, host: String, port: Int) -> socklen_t? {
-    if family == AF_INET6 {
-      var address = sockaddr_in6()
-      address.sin6_family = sa_family_t(family)
-      address.sin6_port = UInt16(truncatingIfNeeded: port).bigEndian
-      guard host.isEmpty || inet_pton(family, host, &address.sin6_addr) == 1 else { return nil }
-      bytes.storeBytes(of: address, as: sockaddr_in6.self)
-      return socklen_t(MemoryLayout<sockaddr_in6>.size)
-    }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(family)
-    address.sin_port = UInt16(truncatingIfNeeded: port).bigEndian
-    guard host.isEmpty || inet_pton(family, host, &address.sin_addr) == 1 else { return nil }
-    bytes.storeBytes(of: address, as: sockaddr_in.self)
-    return socklen_t(MemoryLayout<sockaddr_in>.size)
   }
 
   private static func port(of socket: CInt) -> Int? {

@@ -75,22 +75,17 @@ package struct UnixListener: Sendable {
 
   private static func listen(on address: NIOCore.SocketAddress, path: String, group: String) throws(WarrenError) -> CInt {
     let socket = try newSocket()
-    let failed: WarrenError?
-    if address.withSockAddr({ pointer, size in bind(socket, pointer, socklen_t(size)) }) != 0 {
-      failed = failure("bind", path)
-    } else if chmod(path, 0o660) != 0 {
-      failed = failure("set the mode of", path)
-    } else if let id = groupID(of: group), chown(path, uid_t.max, id) != 0 {
-      failed = failure("give to group \(group)", path)
-    } else if Glibc.listen(socket, 256) != 0 {
+    do throws(WarrenError) {
+      if address.withSockAddr({ bind(socket, $0, socklen_t($1)) }) != 0 { throw failure("bind", path) }
+      if chmod(path, 0o660) != 0 { throw failure("set the mode of", path) }
+      if let id = groupID(of: group), chown(path, uid_t.max, id) != 0 { throw failure("give to group \(group)", path) }
       // Only now can anybody connect: the permissions are in place.
-      failed = failure("listen on", path)
-    } else {
-      failed = nil
+      if Glibc.listen(socket, 256) != 0 { throw failure("listen on", path) }
+      return socket
+    } catch {
+      close(socket)
+      throw error
     }
-    guard let failed else { return socket }
-    close(socket)
-    throw failed
   }
 
   private static func newSocket() throws(WarrenError) -> CInt {

@@ -18,15 +18,13 @@ package final class NetworkTransport: RaftTransport, Service {
   private let core: NIOLoopBound<TransportCore>
   private let outbox: Outbox
   private let listener: any Channel
-  private let flushLimit: Duration
 
-  private init(address: HostPort, loop: any EventLoop, core: NIOLoopBound<TransportCore>, outbox: Outbox, listener: any Channel, flush: Duration) {
+  private init(address: HostPort, loop: any EventLoop, core: NIOLoopBound<TransportCore>, outbox: Outbox, listener: any Channel) {
     self.address = address
     self.loop = loop
     self.core = core
     self.outbox = outbox
     self.listener = listener
-    flushLimit = flush
   }
 
   /// - Throws: `.failedPrecondition` when it cannot listen there, or the certificates cannot be used.
@@ -53,8 +51,7 @@ package final class NetworkTransport: RaftTransport, Service {
           + "another program may use the port, or this machine may not have the address; choose another with --bind-addr", cause: error)
     }
     let address = HostPort(host: host, port: listener.localAddress?.port ?? configuration.listen.port)
-    return NetworkTransport(
-      address: address, loop: loop, core: core, outbox: outbox, listener: listener, flush: configuration.limits.flush)
+    return NetworkTransport(address: address, loop: loop, core: core, outbox: outbox, listener: listener)
   }
 
   /// Whoever connects before `attach` waits in the kernel's queue.
@@ -115,12 +112,11 @@ package final class NetworkTransport: RaftTransport, Service {
   /// Stops listening, sends what is queued if that takes little time, and ends all connections. Idempotent.
   package func stop() async {
     listener.close(promise: nil)
-    let limit = TimeAmount(flushLimit)
     let loop = loop
     let core = core
     let done = loop.flatSubmit {
       let promise = loop.makePromise(of: Void.self)
-      let timer = loop.assumeIsolated().scheduleTask(in: limit) { promise.succeed() }
+      let timer = loop.assumeIsolated().scheduleTask(in: TimeAmount(core.value.limits.flush)) { promise.succeed() }
       core.value.stop().assumeIsolated().whenComplete { _ in
         timer.cancel()
         promise.succeed()

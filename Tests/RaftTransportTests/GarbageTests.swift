@@ -2,9 +2,10 @@ import ClusterModel
 import NIOConcurrencyHelpers
 import NIOCore
 import Raft
-import RaftTransport
 import TestKit
 import Testing
+
+@testable import RaftTransport
 
 /// What strangers and broken members may send a live listener.
 @Suite struct GarbageTests {

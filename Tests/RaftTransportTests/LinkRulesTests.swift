@@ -1,7 +1,8 @@
 import Raft
-import RaftTransport
 import TestKit
 import Testing
+
+@testable import RaftTransport
 
 @Suite struct LinkRulesTests {
   @Test func backoffBeginsFastAndGrowsToASecond() {

@@ -4,9 +4,10 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Raft
-import RaftTransport
 import TestKit
 import Testing
+
+@testable import RaftTransport
 
 @Suite struct NetworkTransportTests {
   @Test func messagesArriveAsTheyAreAndInOrder() async throws {

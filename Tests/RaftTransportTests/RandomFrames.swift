@@ -1,7 +1,8 @@
 import ClusterModel
 import Raft
-import RaftTransport
 import TestKit
+
+@testable import RaftTransport
 
 /// Frames of all kinds, with anything in them that may be.
 struct RandomFrames {

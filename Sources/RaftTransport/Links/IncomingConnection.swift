@@ -13,7 +13,7 @@ final class IncomingConnection: ChannelInboundHandler {
   /// As what it is counted while nobody knows who made it.
   let source: String
   let since = NIODeadline.now()
-  private var reader = FrameReader(limit: FrameLimits.hello)
+  private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var end = LossDetector.End.byPeer
   private var isOver = false
@@ -37,12 +37,12 @@ final class IncomingConnection: ChannelInboundHandler {
     reader.add(bytes)
     while !isOver {
       do {
-        guard let frame = try reader.next() else { return }
+        guard let frame = try reader.nextFrame() else { return }
         take(frame, context)
       } catch FrameError.unknown {
-        core.incidents.report(.unknown, fields)
+        report(.unknown)
       } catch {
-        core.incidents.report(.garbage, fields.merging(["reason": "\(error)"]) { $1 })
+        report(.garbage, ["reason": "\(error)"])
         close()
       }
     }
@@ -55,7 +55,7 @@ final class IncomingConnection: ChannelInboundHandler {
       if core.isAdmissible(message, from: peer?.id ?? .none, purpose) {
         if core.electionHold.admits(message.kind) { messages.append(message) }
       } else {
-        core.incidents.report(.inadmissible, fields.merging(["kind": "\(message.kind)", "from": "\(message.from)"]) { $1 })
+        report(.inadmissible, ["kind": "\(message.kind)", "from": "\(message.from)"])
       }
     case .status(let status) where peer != nil && purpose == .control: core.user?.receive(status, from: peer?.id ?? .none)
     case .offer, .chunk:
@@ -63,7 +63,7 @@ final class IncomingConnection: ChannelInboundHandler {
       if let frames, case .enqueued = frames.yield(frame) { return expectFrame() }
       fallthrough
     default:
-      core.incidents.report(.unexpected, fields)
+      report(.unexpected)
       close()
     }
   }
@@ -76,14 +76,14 @@ final class IncomingConnection: ChannelInboundHandler {
     try? Frame.welcome(refusal).write(to: &buffer)
     context.writeAndFlush(wrapOutboundOut(buffer), promise: nil)
     if let refusal {
-      core.incidents.report(
+      report(
         .refused,
-        fields.merging(["reason": "\(refusal)", "cluster": "\(hello.cluster)", "sender": "\(hello.from)", "receiver": "\(hello.to)"]) { $1 })
+        ["reason": "\(refusal)", "cluster": "\(hello.cluster)", "sender": "\(hello.from)", "receiver": "\(hello.to)"])
       return close()
     }
     timer?.cancel()
     timer = nil
-    reader.trust()
+    reader.limit = FrameLimits.frame
     purpose = hello.purpose
     peer = core.accepted(self, from: hello.from)
     peer?.takesStatus = hello.takesStatus
@@ -118,7 +118,7 @@ final class IncomingConnection: ChannelInboundHandler {
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     if (error as? IOError)?.isSilence == true { end = .silence }
     if peer == nil, let error = error as? NIOSSLError, case .handshakeFailed = error {
-      core.incidents.report(.refused, fields.merging(["reason": "\(error)"]) { $1 })
+      report(.refused, ["reason": "\(error)"])
     }
     context.close(promise: nil)
   }
@@ -140,8 +140,12 @@ final class IncomingConnection: ChannelInboundHandler {
     peer = nil
   }
 
-  private var fields: [String: Logger.MetadataValue] {
-    var fields: [String: Logger.MetadataValue] = ["address": "\(channel.remoteAddress?.description ?? "")"]
+  private func report(_ kind: Incidents.Kind, _ details: @autoclosure () -> Logger.Metadata = [:]) {
+    core.incidents.report(kind, fields.merging(details()) { $1 })
+  }
+
+  private var fields: Logger.Metadata {
+    var fields: Logger.Metadata = ["address": "\(channel.remoteAddress?.description ?? "")"]
     if let peer { fields["peer"] = "\(peer.id)" }
     return fields
   }

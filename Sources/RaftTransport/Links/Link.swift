@@ -72,7 +72,6 @@ final class Link {
     let limit = backoff.isHurried && peer.isSuspected ? core.limits.hurriedHandshake : core.limits.handshake
     let callbacks = OutgoingConnection.Callbacks(
       up: { self.isUp() },
-      frame: { _ in },
       writable: { self.drain() },
       ended: { self.ended($0) })
     let connection = core.connection(to: peer, purpose, limit: limit, callbacks)

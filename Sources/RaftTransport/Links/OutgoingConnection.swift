@@ -34,7 +34,7 @@ final class OutgoingConnection: ChannelInboundHandler {
   /// Whatever member it turns out to be: for saying something that concerns them all.
   private let toAnyManager: Bool
   private var callbacks: Callbacks?
-  private var reader = FrameReader(limit: FrameLimits.hello)
+  private var reader = FrameSplitter(limit: FrameLimits.hello)
   private var timer: Scheduled<Void>?
   private var isUp = false
   /// Another manager of the cluster answers at the address. It is greeted only to hear whether it superseded this member.
@@ -103,7 +103,7 @@ final class OutgoingConnection: ChannelInboundHandler {
     reader.add(unwrapInboundIn(data))
     while !isOver {
       do {
-        guard let frame = try reader.next() else { return }
+        guard let frame = try reader.nextFrame() else { return }
         take(frame)
       } catch FrameError.unknown {
         incidents.report(.unknown, ["peer": "\(hello.to)"])
@@ -130,7 +130,7 @@ final class OutgoingConnection: ChannelInboundHandler {
       timer?.cancel()
       timer = nil
       isUp = true
-      reader.trust()
+      reader.limit = FrameLimits.frame
       callbacks?.up()
     } else {
       incidents.report(.unexpected, ["peer": "\(hello.to)"])

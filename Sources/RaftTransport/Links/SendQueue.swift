@@ -7,11 +7,6 @@ package struct SendQueue: Sendable {
     package var messages: Int
     /// Of payloads, contexts and about what is around them.
     package var bytes: Int
-
-    package init(messages: Int, bytes: Int) {
-      self.messages = messages
-      self.bytes = bytes
-    }
   }
 
   private let limit: Limit

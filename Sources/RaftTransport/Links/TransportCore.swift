@@ -94,10 +94,9 @@ final class TransportCore {
   // MARK: Outgoing
 
   func connection(to peer: Peer, _ purpose: Purpose, limit: Duration, _ callbacks: OutgoingConnection.Callbacks) -> OutgoingConnection {
-    var hello = Hello(
+    let hello = Hello(
       cluster: configuration.cluster, from: configuration.member, to: peer.id, purpose: purpose,
-      address: configuration.advertised, founder: configuration.founder())
-    hello.takesStatus = configuration.now != nil
+      address: configuration.advertised, founder: configuration.founder(), takesStatus: configuration.now != nil)
     var callbacks = callbacks
     callbacks.superseded = { [configuration] in configuration.superseded(peer.address) }
     return OutgoingConnection(hello, security, incidents, toAnyManager: peer.isFormer, limit: limit, loop: loop, callbacks)

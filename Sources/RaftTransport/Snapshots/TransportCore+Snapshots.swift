@@ -16,15 +16,12 @@ extension TransportCore {
       do {
         let offer = try await user.snapshotToSend(to: to)
         let wire = try await loop.flatSubmit { core.value.openWire(to: to) }.get()
-        do {
-          var message = message
-          message.snapshot = Snapshot(metadata: offer.metadata)
-          result = .success(
-            try await SnapshotTransfer.send(message, offer, from: user, window: window, over: SnapshotWire(wire.channel, wire.frames)))
-        } catch {
-          result = .failure(error)
-        }
-        wire.channel.close(promise: nil)
+        defer { wire.channel.close(promise: nil) }
+        var message = message
+        message.snapshot = Snapshot(metadata: offer.metadata)
+        try await SnapshotTransfer.send(
+          message, offer, from: user, window: window, over: SnapshotWire(wire.channel, wire.frames))
+        result = .success(())
       } catch {
         result = .failure(error)
       }

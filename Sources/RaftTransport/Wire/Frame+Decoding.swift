@@ -21,10 +21,9 @@ extension Frame {
     switch frame.content {
     case .hello(let hello):
       guard let purpose = Purpose(rawValue: hello.purpose.rawValue) else { throw .unknown }
-      var greeting = Hello(
+      let greeting = Hello(
         version: hello.version, cluster: ClusterID(hello.clusterID), from: MemberID(rawValue: hello.from), to: MemberID(rawValue: hello.to),
-        purpose: purpose, address: HostPort(hello.address), founder: hello.founder)
-      greeting.takesStatus = hello.takesStatus
+        purpose: purpose, address: HostPort(hello.address), founder: hello.founder, takesStatus: hello.takesStatus)
       self = .hello(greeting)
     case .welcome(let welcome):
       if welcome.refusal == .none {

@@ -24,15 +24,10 @@ package struct PeerStatus: Hashable, Sendable {
   package var time: Timestamp
   /// `.none` when the sender knows of no leader.
   package var leader: MemberID
-
-  package init(time: Timestamp, leader: MemberID) {
-    self.time = time
-    self.leader = leader
-  }
 }
 
 package struct Hello: Hashable, Sendable {
-  package var version: UInt32
+  package var version = currentVersion
   package var cluster: ClusterID
   package var from: MemberID
   package var to: MemberID
@@ -40,25 +35,12 @@ package struct Hello: Hashable, Sendable {
   /// Where others reach the sender; nil when it does not say.
   package var address: HostPort?
   /// The member that the sender's group began with; 0 for the first group.
-  package var founder: UInt64
+  package var founder: UInt64 = 0
   /// False for versions that do not know `PeerStatus`.
   package var takesStatus = false
 
   /// Changes when members of another version could not be talked to.
   package static let currentVersion: UInt32 = 1
-
-  package init(
-    version: UInt32 = currentVersion, cluster: ClusterID, from: MemberID, to: MemberID, purpose: Purpose, address: HostPort? = nil,
-    founder: UInt64 = 0
-  ) {
-    self.version = version
-    self.cluster = cluster
-    self.from = from
-    self.to = to
-    self.purpose = purpose
-    self.address = address
-    self.founder = founder
-  }
 }
 
 /// What a connection is for.

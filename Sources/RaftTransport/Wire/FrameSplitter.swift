@@ -25,4 +25,11 @@ package struct FrameSplitter {
     defer { if buffer.readableBytes == 0 { buffer = ByteBuffer() } }
     return buffer.readSlice(length: Int(length))
   }
+
+  /// Nil when more bytes are needed.
+  /// - Throws: `.unknown` for a frame that was left out; anything else means that the connection must end.
+  mutating func nextFrame() throws(FrameError) -> Frame? {
+    guard let bytes = try next() else { return nil }
+    return try Frame(bytes)
+  }
 }
