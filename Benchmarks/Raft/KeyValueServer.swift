@@ -29,7 +29,7 @@ struct KeyValueServer: Service {
 
   @Sendable private func answer(_ path: String, _ message: [UInt8]) async throws -> [UInt8] {
     if path == Self.isLeader { return [member.leadership.isLeader ? 1 : 0] }
-    _ = try await member.propose(message)
+    _ = try await member.propose(message, in: nil)
     return []
   }
 }

@@ -6,6 +6,7 @@ import Raft
 import RaftStorage
 import RaftTransport
 import ServiceLifecycle
+import TestKit
 import UnixSignals
 
 /// One member of a group, in a process of its own, with a log on disk and clients over gRPC. It ends on SIGTERM as a manager does.

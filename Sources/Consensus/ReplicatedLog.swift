@@ -19,10 +19,6 @@ package protocol ReplicatedLog: Sendable {
   func leadershipChanges() -> AsyncStream<Leadership>
 }
 
-extension ReplicatedLog {
-  package func propose(_ command: [UInt8]) async throws -> LogIndex { try await propose(command, in: nil) }
-}
-
 /// The largest command a log takes, in bytes.
 package let maximumCommandSize = 1_572_864
 

@@ -130,7 +130,6 @@ extension RawNode {
   package var log: RaftLog { core.log }
   /// What a leader knows of the others; of no meaning elsewhere.
   package var progress: [(member: MemberID, progress: Progress)] { core.tracker.ids.compactMap { id in core.tracker[id].map { (id, $0) } } }
-  package func progress(of member: MemberID) -> Progress? { core.tracker[member] }
 
   /// Fixes what chance decides otherwise, for tests: the ticks until the next election, until a role or term changes.
   package mutating func setElectionTimeout(_ ticks: Int) { core.electionTimeout = ticks }

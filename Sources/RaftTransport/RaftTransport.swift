@@ -15,10 +15,6 @@ package protocol RaftTransport: Sendable {
   func setPeers(_ peers: [MemberID: HostPort], former: [MemberID: HostPort])
 }
 
-extension RaftTransport {
-  package func setPeers(_ peers: [MemberID: HostPort]) { setPeers(peers, former: [:]) }
-}
-
 /// A member as its transport sees it. Calls come from any thread and must return quickly, but for those that are `async`.
 package protocol RaftTransportUser: AnyObject, Sendable {
   /// Messages from one member, in the order in which they came; none is a `.snapshot`.
@@ -52,11 +48,6 @@ package protocol RaftTransportUser: AnyObject, Sendable {
   func storeSnapshotChunk(_ number: Int, _ data: [UInt8], of offer: SnapshotOffer) async throws
   /// All chunks are stored. `message` is the `.snapshot` message, with the offer's metadata.
   func receiveSnapshot(_ message: Message, _ offer: SnapshotOffer) async throws
-}
-
-extension RaftTransportUser {
-  package var reportedLeader: MemberID? { nil }
-  package func receive(_ status: PeerStatus, from member: MemberID) {}
 }
 
 /// A snapshot before its data: what it stands for and how much there is of it.

@@ -1,6 +1,7 @@
 import NIOConcurrencyHelpers
 import Raft
 import RaftTransport
+import TestKit
 
 /// Keeps what a transport tells, and has a snapshot to give.
 final class RecordingUser: RaftTransportUser {

@@ -16,10 +16,6 @@ package enum Scheduler {
   }
 
   /// One pass over all tasks of the cluster. Returns the tasks that changed: placed ones, and ones whose reason for waiting changed.
-  package static func schedule(_ tasks: some Sequence<ClusterTask>, nodes: some Sequence<ClusterNode>, now: Timestamp) -> [ClusterTask] {
-    placement(of: tasks, nodes: nodes, now: now).changed
-  }
-
   /// - Returns: with the tasks, the volumes to store with each, and when to try again though nothing happens: a platform is given another
   ///   chance then.
   package static func placement(
