@@ -132,8 +132,8 @@ package final class LeaderDuties: Service {
       group.addTask { await certificates.run() }
       group.addTask { await alerts.run() }
       group.addTask { await failovers.run() }
-      group.addTask { await StackAdoption(loops: loops).run() }
-      group.addTask { await AuthorityRotation(loops: loops).run() }
+      group.addTask { await StackAdoption.run(in: loops) }
+      group.addTask { await AuthorityRotation.run(in: loops) }
       group.addTask { await credentials.run() }
       if let backups = backups.withLockedValue({ $0 }) {
         group.addTask { await BackupLoops(context: backups, loops: loops).run() }

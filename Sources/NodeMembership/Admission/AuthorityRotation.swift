@@ -5,7 +5,7 @@ import Logging
 package import ManagerCore
 
 /// Replacing the cluster's authority: begun by a person, ended by the leader when every node has shown a certificate of the new one.
-package struct AuthorityRotation: Sendable {
+package enum AuthorityRotation {
   /// How far it is.
   package struct State: Sendable, Equatable {
     /// Of the authority that signs now.
@@ -25,16 +25,10 @@ package struct AuthorityRotation: Sendable {
     }
   }
 
-  let loops: LoopContext
-
-  package init(loops: LoopContext) {
-    self.loops = loops
-  }
-
   /// Until cancelled.
-  package func run() async {
+  package static func run(in loops: LoopContext) async {
     await LeaderLoop("rotate-authority", in: loops).run(wakingOn: [.node, .cluster]) {
-      let pin = try await loops.store.update(in: loops.term) { try Self.finishIfDone(in: &$0) }
+      let pin = try await loops.store.update(in: loops.term) { try finishIfDone(in: &$0) }
       if let pin { loops.logger.info("authority.replaced", metadata: ["pin": "\(pin)"]) }
       return .done
     }

@@ -4,22 +4,16 @@ package import ManagerCore
 
 /// The leader's loop that keeps each stack's object in step with the labels of its members. It adopts the stacks of
 /// 0.2.0 as soon as every manager can store them, and follows members that are created or deleted one by one.
-package struct StackAdoption {
-  let loops: LoopContext
-
-  package init(loops: LoopContext) {
-    self.loops = loops
-  }
-
+package enum StackAdoption {
   /// Until cancelled.
-  package func run() async {
-    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks), syncAll)
+  package static func run(in loops: LoopContext) async {
+    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) { try await syncAll(in: loops) }
   }
 
   /// One transaction for each stack, because each may hold a whole deploy. One that fails does not hold up the rest.
-  private func syncAll() async throws -> LeaderLoop.Next {
+  private static func syncAll(in loops: LoopContext) async throws -> LeaderLoop.Next {
     var failure: WarrenError?
-    for name in Self.outdatedStacks(in: loops.store.view) where !Task.isCancelled {
+    for name in outdatedStacks(in: loops.store.view) where !Task.isCancelled {
       do { try await loops.store.update(in: loops.term) { try StackRecords.syncStack(name, in: &$0) } } catch {
         failure = WarrenError(.unavailable, "stack \(name) could not be stored: \(error)")
       }

@@ -131,11 +131,11 @@ import WarrenAPI
       }
       #expect(try !AuthorityRotation.State(fixture.store.view).waitingFor.contains("w1"), "it has shown the first when it asked for the second")
       #expect(try credentials.value?.trust.pins.first == fixture.authority.pin)
-      let rotation = AuthorityRotation(loops: LoopContext(store: fixture.store, logger: APIFixture.logger))
+      let loops = LoopContext(store: fixture.store, logger: APIFixture.logger)
       // Whoever has a copy of the old authority's key may have made a certificate, too.
       let open = try await Self.connect(forged, fixture)
       try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { await rotation.run() }
+        group.addTask { await AuthorityRotation.run(in: loops) }
         #expect(try AuthorityRotation.State(fixture.store.view).waitingFor == ["w2"])
         // The answer may be lost: what it had counts until it has shown the next.
         for _ in 0..<2 { _ = try await Self.renew("w2", CurrentCredentials(away), fixture) }
