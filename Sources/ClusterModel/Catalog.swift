@@ -120,7 +120,7 @@ package struct ExposedPort: Hashable, CustomStringConvertible {
   package init(number: UInt16, transport: PublishedPort.TransportProtocol) { (self.number, self.transport) = (number, "\(transport)") }
 
   package init?(_ text: String) {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.fields(separator: "/")
     guard text.utf8.count <= 9, let number = UInt16(parts[0]), parts.count == 1 || parts.dropFirst() == ["tcp"] || parts.dropFirst() == ["udp"]
     else { return nil }
     self.init(number: number, transport: parts.last == "udp" ? .udp : .tcp)

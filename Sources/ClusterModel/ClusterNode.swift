@@ -52,6 +52,9 @@ package struct ClusterNode: Hashable, Sendable, Identifiable {
     self.roles = roles
     self.description = description
   }
+
+  package var isManager: Bool { roles.contains(.manager) }
+  package var isWorker: Bool { roles.contains(.worker) }
 }
 
 /// What a worker found out about its machine.

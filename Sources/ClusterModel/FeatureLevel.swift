@@ -89,5 +89,5 @@ extension ServiceSpec {
 
 extension ClusterNode {
   /// Whether it gets the cluster's log. A manager that is being demoted still does.
-  package var holdsLog: Bool { memberID != 0 || roles.contains(.manager) }
+  package var holdsLog: Bool { memberID != 0 || isManager }
 }

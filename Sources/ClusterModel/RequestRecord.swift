@@ -15,3 +15,5 @@ package struct RequestRecord: Hashable, Sendable, Identifiable {
     self.objectID = objectID
   }
 }
+
+package func newRequestID() -> String { RequestRecord.ID.random().rawValue }

@@ -45,3 +45,14 @@ package struct WarrenError: Error, Sendable, CustomStringConvertible {
     return "\(message) (\(cause))"
   }
 }
+
+/// Runs a call whose object may be gone already.
+///
+/// - Returns: nil when it throws `notFound`.
+package func unlessMissing<Result: Sendable>(_ body: () async throws -> Result) async throws -> Result? {
+  do {
+    return try await body()
+  } catch let error as WarrenError where error.code == .notFound {
+    return nil
+  }
+}

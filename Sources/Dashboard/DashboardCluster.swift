@@ -39,7 +39,7 @@ package struct DashboardCluster: DashboardBackend {
       let service = try await client.service(target, call)
       let request = Warren_V1_UpdateServiceRequest.with {
         ($0.id, $0.version, $0.spec, $0.force) = (service.id, service.meta.version, service.spec, true)
-        $0.requestID = RequestRecord.ID.random().rawValue
+        $0.requestID = newRequestID()
       }
       _ = try await client.call { try await $0.updateService(request, options: call) }
     case .drain, .activate:

@@ -107,7 +107,7 @@ struct DashboardFeeds: Sendable {
   private func part(
     _ name: String, watching kinds: [Warren_V1_ObjectKind]? = nil, every interval: Duration, _ read: (WarrenClient) async throws -> String
   ) async {
-    let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (wakeUps, wake) = AsyncStream.makeWakeUps()
     await withDiscardingTaskGroup { group in
       group.addTask { repeat { wake.yield() } while (try? await Task.sleep(for: interval)) != nil }
       if let kinds {

@@ -36,7 +36,7 @@ package struct DashboardRoutes: Sendable {
       return Self.text(.forbidden, "Only the dashboard's own page may make this request.")
     }
     let uri = URI(request.path ?? "")
-    let path = uri.path.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+    let path = uri.path.fields(separator: "/").dropFirst()
     guard let given = path.first, isToken(given) else { return Self.text(.forbidden, "Open the URL that 'warren dashboard' printed.") }
     let rest = Array(path.dropFirst())
     let target = uri.queryParameters["name"].flatMap { $0.isEmpty ? nil : String($0) }
@@ -85,7 +85,7 @@ package struct DashboardRoutes: Sendable {
   }
 
   private static func isLoopback(_ host: String) -> Bool {
-    let parts = host.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = host.fields(separator: ":", maxSplits: 1)
     return ["127.0.0.1", "localhost"].contains(parts[0]) && parts.dropFirst().allSatisfy { UInt16($0) != nil }
   }
 

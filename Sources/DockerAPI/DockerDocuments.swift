@@ -9,7 +9,7 @@ struct DockerDocuments {
   func isRunning(_ task: ClusterTask) -> Bool { task.status.state == .running && task.nodeID.flatMap(catalog.node)?.state == .ready }
 
   func document(_ node: ClusterNode) -> DockerDocument {
-    let role = node.roles.contains(.manager) ? "manager" : "worker"
+    let role = node.isManager ? "manager" : "worker"
     let attributes = ["role": [role], "membership": ["accepted"], "node.label": node.labels.flatMap { [$0.key, "\($0.key)=\($0.value)"] }]
     return DockerDocument(id: node.id.rawValue, name: node.description.hostname, labels: node.labels, attributes: attributes) {
       let machine = node.description
@@ -18,7 +18,7 @@ struct DockerDocuments {
         "Resources": ["NanoCPUs": machine.resources.nanoCPUs, "MemoryBytes": machine.resources.memoryBytes],
         "Engine": ["EngineVersion": machine.warrenVersion],
       ]
-      let availability = node.roles.contains(.worker) ? "\(node.availability)" : "drain"
+      let availability = node.isWorker ? "\(node.availability)" : "drain"
       var body = Self.swarmObject(node.id.rawValue, node.meta)
       body["Spec"] = ["Role": role, "Availability": availability, "Labels": node.labels] as [String: Any]
       (body["Description"], body["Status"]) = (description, ["State": "\(node.state)", "Addr": node.apiAddress])

@@ -94,7 +94,7 @@ package struct DockerRoutes: Sendable {
     let running = catalog.tasks.count(where: DockerDocuments(catalog: catalog).isRunning)
     let swarm: [String: Any] = [
       "NodeID": node.rawValue, "NodeAddr": own?.apiAddress ?? "", "LocalNodeState": "active", "ControlAvailable": true, "Nodes": nodes.count,
-      "Managers": nodes.count { $0.roles.contains(.manager) }, "Cluster": ["ID": cluster.rawValue],
+      "Managers": nodes.count { $0.isManager }, "Cluster": ["ID": cluster.rawValue],
     ]
     return [
       "ID": cluster.rawValue, "Name": own?.description.hostname ?? node.rawValue, "ServerVersion": version, "OperatingSystem": "Warren",

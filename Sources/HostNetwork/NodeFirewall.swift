@@ -207,7 +207,7 @@ package actor NodeFirewall {
   package func watch() async {
     guard let events = RulesetMonitor.events() else { return logger.warning("network.firewall-not-watched") }
     ownTransactions = 0
-    let (changes, changed) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (changes, changed) = AsyncStream.makeWakeUps()
     async let repairs: Void = reopen(after: changes)
     for await event in events {
       switch event {

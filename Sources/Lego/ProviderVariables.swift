@@ -43,7 +43,7 @@ package enum ProviderVariables {
     guard let quote = value.first, quote == "\"" || quote == "'" else {
       return trimmed(text[..<(text.firstRange(of: /\s#/)?.lowerBound ?? text.endIndex)])
     }
-    let parts = value.split(separator: quote, maxSplits: 2, omittingEmptySubsequences: false)
+    let parts = value.fields(separator: quote, maxSplits: 2)
     guard parts.count == 3, parts[2].isEmpty || trimmed(parts[2]).hasPrefix("#") else { return nil }
     return parts[1]
   }

@@ -79,7 +79,7 @@ extension ManagerAPI {
     let issued = try await admission().admin(request: Array(request.certificateRequest), validity: validity)
     return try .with {
       $0.issued = try issued.wire
-      $0.addresses = view.nodes.filter { $0.roles.contains(.manager) && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map(\.apiAddress)
+      $0.addresses = view.nodes.filter { $0.isManager && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map(\.apiAddress)
     }
   }
 

@@ -20,7 +20,7 @@ extension ManagerAPI {
   private func imageNode(_ text: String) async throws -> (id: NodeID, operations: any NodeOperations) {
     let view = try await currentView()
     let node = text.isEmpty ? asked : try view.findNode(text).id
-    if view.node(node)?.roles.contains(.worker) == false || node == identity.node && localNode == nil {
+    if view.node(node)?.isWorker == false || node == identity.node && localNode == nil {
       throw WarrenError(
         .failedPrecondition, "\(node) runs no containers, so it has no images; it is a manager only; name a worker with --node")
     }

@@ -93,7 +93,7 @@ extension ManagerAPI {
         try await merge.add(task, lines)
       } catch let error as WarrenError where error.code == .unavailable {
         history.unread.insert(task.id)
-        if task.desiredState == .running, let node = task.nodeID, history.absences[node] == nil { history.absences[node] = error }
+        if task.isMeantToRun, let node = task.nodeID, history.absences[node] == nil { history.absences[node] = error }
       }
     }
     while let (task, line) = try await merge.next() {
@@ -145,10 +145,6 @@ extension ManagerAPI {
       }
       throw Self.stopping
     }
-  }
-
-  private func unlessMissing<Result>(_ body: () async throws -> Result) async throws -> Result? {
-    do { return try await body() } catch let error as WarrenError where error.code == .notFound { return nil }
   }
 }
 

@@ -74,7 +74,7 @@ extension ManagerAPI {
       let notes: [String]
       if request.role == .manager {
         notes = try rules.promotion(of: node)
-        if !node.roles.contains(.manager) {
+        if !node.isManager {
           node.roles.insert(.manager)
           node.memberID = try NodeAdmission.nextMemberID(for: node, &transaction)
           // Where managers are, unless they say otherwise, which it does as soon as it connects.
@@ -84,7 +84,7 @@ extension ManagerAPI {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
         // A manager drains itself as this machine's administrator, and activates itself as the worker that it becomes.
-        if node.roles.contains(.manager) { (node.roles, node.forced, node.drainedByAdministrator) = ([.worker], request.force, false) }
+        if node.isManager { (node.roles, node.forced, node.drainedByAdministrator) = ([.worker], request.force, false) }
       }
       if node != stored { try transaction.put(node) }
       return (node, notes)

@@ -50,7 +50,7 @@ extension ManagerAPI {
 
   package func listPeers(request: Warren_V1_ListPeersRequest, context: ServerContext) async throws -> Warren_V1_ListPeersResponse {
     let view = try await currentView()
-    let nodes = request.nodeID.isEmpty ? view.nodes.filter { $0.roles.contains(.worker) } : [try view.findNode(request.nodeID)]
+    let nodes = request.nodeID.isEmpty ? view.nodes.filter(\.isWorker) : [try view.findNode(request.nodeID)]
     // Every pair is a row.
     guard nodes.count <= 100 else { throw WarrenError(.invalidArgument, "the cluster has more than 100 workers; name one with --node") }
     return await withTaskGroup(of: Warren_V1_ListPeersResponse.self) { group in
@@ -67,7 +67,7 @@ extension ManagerAPI {
     if let problem = AddressRules.networkProblem(of: node, in: view) {
       return .with { $0.notes = ["node \(node.id) is outside the cluster network: \(problem)"] }
     }
-    guard node.roles.contains(.worker) else { return .with { $0.notes = ["node \(node.id) is a manager only; see the workers' rows"] } }
+    guard node.isWorker else { return .with { $0.notes = ["node \(node.id) is a manager only; see the workers' rows"] } }
     guard let operations = try? operations(on: node.id, for: "its list of peers") else {
       return .with { $0.notes = ["node \(node.id) has no session to a manager; run 'warren doctor' there"] }
     }

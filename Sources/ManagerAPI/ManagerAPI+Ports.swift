@@ -34,7 +34,7 @@ extension ManagerAPI {
     let node = try view.findNode(request.nodeID)
     let port = try OwnPort(wire: request.port)
     // A worker must not make other nodes connect to an address of its choice.
-    guard port == OwnPort(meshPort: port.port) || node.roles.contains(.manager) && [.api, .raft].contains(port) else {
+    guard port == OwnPort(meshPort: port.port) || node.isManager && [.api, .raft].contains(port) else {
       throw WarrenError(.invalidArgument, "port \(port.port) is not a cluster port of node \(id); nothing was checked")
     }
     try await portSurvey(in: view).require([PortProbe(port, of: node)], excusesSilence: true)
@@ -61,7 +61,7 @@ extension ManagerAPI {
   }
 
   private func ask(_ node: ClusterNode, toTry probes: [PortProbe]) async throws -> [PortProbe] {
-    guard !node.roles.contains(.worker), let portProbing else {
+    guard !node.isWorker, let portProbing else {
       // Its session may be on the way to a new leader.
       while node.state == .ready, !canReach(node.id) {
         try await Task.sleep(for: .milliseconds(100))

@@ -9,7 +9,7 @@ extension ManagerAPI {
   package func listUsage(request: Warren_V1_ListUsageRequest, context: ServerContext) async throws -> Warren_V1_ListUsageResponse {
     let view = try await currentView()
     return await withTaskGroup(of: Warren_V1_ListUsageResponse.self) { group in
-      for node in view.nodes where node.roles.contains(.worker) { group.addTask { await usage(of: node.id) } }
+      for node in view.nodes where node.isWorker { group.addTask { await usage(of: node.id) } }
       var all = Warren_V1_ListUsageResponse()
       for await part in group {
         all.usage += part.usage

@@ -10,7 +10,7 @@ package enum DaemonSocket {
   /// Sockets of the daemons with these API addresses (`host:port`, separated by commas).
   package static func find(_ addresses: String, registry: String = registry) throws -> [String] {
     let known = registered(in: registry)
-    let wanted = try addresses.split(separator: ",", omittingEmptySubsequences: false).map {
+    let wanted = try addresses.fields(separator: ",").map {
       try HostPort(parsing: String($0), option: "--manager").description
     }
     let found = wanted.flatMap { address in known.filter { matches($0.address, address) }.map(\.socket) }

@@ -24,7 +24,7 @@ struct MountCall: Equatable, Sendable {
     (device, type) = (options.device, options.type)
     shownDevice = options.withoutPasswords.device
     // Empty parts stay: a doubled comma is part of a CIFS password.
-    for option in options.values["o"]?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? [] {
+    for option in options.values["o"]?.fields(separator: ",").map(String.init) ?? [] {
       if let known = Self.flagNames[option] {
         flags = known.isOn ? flags | known.flag : flags & ~known.flag
       } else {

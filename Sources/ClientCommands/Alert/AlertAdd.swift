@@ -50,7 +50,7 @@ struct AlertAdd: AsyncParsableCommand {
       $0.format = heartbeat ? .heartbeat : (format ?? .json).wire
       if let after { $0.after = after.wire }
       $0.stack = stack ?? ""
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let alert = try await options.call(needing: .safeguards) { try await $0.addAlert(request, options: $1) }.alert
     let text = "✓ Alert added: \(name)\n  URL: \(alert.redactedURL)\n  Try it: warren alert test \(name)\n"

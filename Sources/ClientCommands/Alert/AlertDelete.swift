@@ -16,7 +16,7 @@ struct AlertDelete: AsyncParsableCommand {
   func run() async throws {
     let request = Warren_V1_DeleteAlertRequest.with {
       $0.name = name
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let answer = try await options.call(needing: .safeguards) { try await $0.deleteAlert(request, options: $1) }
     try format.print(answer, id: answer.id, text: "✓ Alert deleted: \(name)\n")

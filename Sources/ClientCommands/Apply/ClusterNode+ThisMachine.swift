@@ -6,7 +6,7 @@ extension ClusterNode {
   /// A host name alone could be that of a machine elsewhere.
   var runsTasksOnThisMachine: Bool {
     var buffer = [CChar](repeating: 0, count: 256)
-    guard roles.contains(.worker), gethostname(&buffer, 255) == 0,
+    guard isWorker, gethostname(&buffer, 255) == 0,
       description.hostname == String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
     else { return false }
     let addresses = description.underlay?.addresses ?? []
@@ -17,5 +17,5 @@ extension ClusterNode {
 
 extension [ClusterNode] {
   var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
-  var readyWorkers: [ClusterNode] { filter { $0.roles.contains(.worker) && $0.state == .ready } }
+  var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
 }

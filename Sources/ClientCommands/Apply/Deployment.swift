@@ -83,7 +83,7 @@ struct Deployment {
     }
     var home: LocalPaths.Home?
     if let local, local.description.featureLevel >= .compose {
-      home = LocalPaths.Home(node: local.id, isOnlyWorker: nodes.count { $0.roles.contains(.worker) } == 1)
+      home = LocalPaths.Home(node: local.id, isOnlyWorker: nodes.count { $0.isWorker } == 1)
     }
     let paths = LocalPaths(set, records: records, home: home)
     DeployRequest.print(paths.set.notes.dropFirst(documents.notes.count), as: "note: ")
@@ -138,7 +138,7 @@ struct Deployment {
   ) async throws -> Warren_V1_ApplyServicesResponse {
     var request = request
     request.dryRun = isDryRun
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     return try await client.call { [request] in try await $0.applyServices(request, options: options.callOptions) }
   }
 }

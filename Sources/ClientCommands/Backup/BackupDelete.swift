@@ -16,7 +16,7 @@ struct BackupDelete: AsyncParsableCommand {
   func run() async throws {
     let request = Warren_V1_DeleteBackupDestinationRequest.with {
       $0.name = name
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let answer = try await options.call(needing: .safeguards) {
       try await $0.deleteBackupDestination(request, options: $1)

@@ -31,7 +31,7 @@ struct CertificateAdd: AsyncParsableCommand {
 
   func run() async throws {
     let request = Warren_V1_AddCertificateRequest.with {
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
       $0.names = names
       guard let dns else { return }
       $0.dns.provider = dns

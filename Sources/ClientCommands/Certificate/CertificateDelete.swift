@@ -18,7 +18,7 @@ struct CertificateDelete: AsyncParsableCommand {
 
   func run() async throws {
     let request = Warren_V1_DeleteCertificateRequest.with {
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
       $0.name = name
       $0.force = force
     }

@@ -27,7 +27,7 @@ struct CertificateImport: AsyncParsableCommand {
   func run() async throws {
     let chain = try read(cert, option: "--cert")
     let request = try Warren_V1_ImportCertificateRequest.with {
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
       $0.chain = chain
       $0.key = chain
       if let key, key != cert { $0.key = try read(key, option: "--key") }

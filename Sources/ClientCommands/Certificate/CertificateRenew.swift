@@ -17,7 +17,7 @@ struct CertificateRenew: AsyncParsableCommand {
 
   func run() async throws {
     let request = Warren_V1_RenewCertificateRequest.with {
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
       $0.name = name
     }
     let certificate = try await options.withClient { client in

@@ -63,6 +63,6 @@ struct ClusterJoinToken: AsyncParsableCommand {
     let seconds = life.components.seconds
     let (count, unit) =
       seconds.isMultiple(of: 3600) ? (seconds / 3600, "hour") : seconds.isMultiple(of: 60) ? (seconds / 60, "minute") : (seconds, "second")
-    return "\(count) \(unit)\(count == 1 ? "" : "s")"
+    return counted(count, unit)
   }
 }

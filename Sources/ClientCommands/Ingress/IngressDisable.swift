@@ -14,7 +14,7 @@ struct IngressDisable: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    let request = Warren_V1_DisableIngressRequest.with { $0.requestID = RequestRecord.ID.random().rawValue }
+    let request = Warren_V1_DisableIngressRequest.with { $0.requestID = newRequestID() }
     try await options.withClient { client in
       var response = try await client.call(needing: .availability) {
         try await $0.disableIngress(request, options: options.callOptions)

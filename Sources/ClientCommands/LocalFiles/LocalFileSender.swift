@@ -101,7 +101,7 @@ struct LocalFileSender {
         $0.labels = volume.labels
         $0.driver = "local"
         if volume.hasOrigin { $0.origin = volume.origin }
-        $0.requestID = RequestRecord.ID.random().rawValue
+        $0.requestID = newRequestID()
       }
       do {
         _ = try await client.call { try await $0.createVolume(create, options: options.callOptions) }

@@ -21,7 +21,7 @@ struct NodeRebalance: AsyncParsableCommand {
       if !dryRun, !waiting.detach { try await client.require(.verification, options.callOptions) }
       let request = Warren_V1_RebalanceRequest.with {
         $0.dryRun = dryRun
-        $0.requestID = RequestRecord.ID.random().rawValue
+        $0.requestID = newRequestID()
       }
       let response = try await client.call(needing: .commands) {
         try await $0.rebalance(request, options: options.callOptions)

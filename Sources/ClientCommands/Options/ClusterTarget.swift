@@ -39,7 +39,7 @@ extension GlobalOptions {
         throw WarrenError(error.code, "\(error.message); or name a context for managers elsewhere with --context")
       }
     }
-    let list = addresses.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+    let list = addresses.fields(separator: ",").map(String.init)
     return .managers(list, try await directory.context(name).credentials)
   }
 }

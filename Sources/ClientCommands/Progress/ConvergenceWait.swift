@@ -118,7 +118,7 @@ struct ConvergenceWait {
     let reason = progress.reasons(now: now).first
     if progress.goal == .gone {
       let left = progress.tasks.count
-      printer.show(name: progress.name, done: 0, of: left, count: "\(left) \(left == 1 ? "task" : "tasks") left", reason: reason)
+      printer.show(name: progress.name, done: 0, of: left, count: "\(counted(left, "task")) left", reason: reason)
     } else {
       let (running, desired) = (progress.running(now: now), progress.desired)
       let count = "\(running)/\(desired) running"

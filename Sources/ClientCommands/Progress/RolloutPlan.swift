@@ -41,7 +41,7 @@ struct RolloutPlan {
 
   /// How so many tasks would be replaced.
   private static func words(for slots: Int, _ service: ClusterService, replacing old: TaskSpec, tasks replaced: [ClusterTask]) -> String {
-    let tasks = slots == 1 ? "1 task" : "\(slots) tasks"
+    let tasks = counted(slots, "task")
     if service.rollout?.isBlueGreen == true { return "\(tasks) would start beside the old ones, and take over with 'warren service promote':" }
     let (order, reason) = service.spec.order(
       of: service.spec.update, replacing: [old], anonymousVolume: replaced.flatMap(\.status.anonymousVolumes).first)

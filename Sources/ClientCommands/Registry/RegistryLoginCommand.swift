@@ -25,7 +25,7 @@ struct RegistryLoginCommand: AsyncParsableCommand {
     let (kind, host, password) = (ClusterSecret.Kind.registry.wire, registry.host, try password())
     let create = Warren_V1_CreateSecretRequest.with {
       ($0.kind, $0.name, $0.username, $0.data, $0.noOffline) = (kind, host, username, password, noOffline)
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let update = Warren_V1_UpdateSecretRequest.with {
       ($0.kind, $0.name, $0.username, $0.data, $0.noOffline) = (kind, host, username, password, noOffline)

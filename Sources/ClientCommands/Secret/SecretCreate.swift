@@ -28,7 +28,7 @@ struct SecretCreate<Noun: SecretNoun>: AsyncParsableCommand {
       ($0.kind, $0.name, $0.noOffline) = (Noun.kind.wire, name, noOffline)
       $0.data = try SecretInput.read(file, for: Noun.kind)
       $0.labels = label.byKey
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let secret = try await options.call(needing: .secrets) { try await $0.createSecret(request, options: $1) }.secret
     try format.print(secret, id: secret.id, text: "✓ \(Noun.title) created: \(secret.name)\n  ID: \(secret.id)\n")

@@ -37,7 +37,7 @@ struct SecretUpdate<Noun: SecretNoun>: AsyncParsableCommand {
       if let file { $0.data = try SecretInput.read(file, for: Noun.kind) }
       if let offline { $0.noOffline = !offline }
       $0.labels = labelAdd.byKey
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     try await options.withClient { client in
       if !waiting.detach { try await client.require(.verification, options.callOptions) }

@@ -61,7 +61,7 @@ struct OneOffRun {
       throw WarrenError(.invalidArgument, "\(error)")
     }
     request.service = service
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     if let declared { request.declared = declared }
     request.servicePorts = servicePorts
     request.attach = !detach

@@ -21,7 +21,7 @@ struct ServiceControlCall {
       $0.services = names
       $0.action = action
       if let grace { $0.grace = grace.wire }
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let services = try await client.call(needing: .commands) {
       try await $0.controlServices(request, options: options.callOptions)

@@ -52,7 +52,7 @@ struct ServiceCreate: AsyncParsableCommand, ServiceVerb {
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
       request.localNodeID = prepared.localNodeID
-      request.requestID = RequestRecord.ID.random().rawValue
+      request.requestID = newRequestID()
       let answer = try await client.call { try await $0.createService(request, options: options.callOptions) }
       let service = answer.service
       let findings = try [Finding](wire: answer.findings)

@@ -88,7 +88,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     (request.force, request.renewAnonymousVolumes, request.releasePins) = (force, renewAnonymousVolumes, releasePins)
     request.now = now
     request.localNodeID = localNodeID
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     let answer = try await client.call { [request] in
       try await $0.updateService(request, options: options.callOptions)
     }

@@ -11,9 +11,9 @@ enum StatusText {
   private static let mostInBrief = 10
 
   static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
-    let size = "\(count(Int(status.nodes), "node")), \(count(Int(status.services), "service"))"
+    let size = "\(counted(Int(status.nodes), "node")), \(counted(Int(status.services), "service"))"
     let total = status.conditions.count + Int(status.omitted)
-    var lines = [status.healthy ? "✓ Healthy: \(size)" : "✗ \(count(total, "condition")): \(size)"]
+    var lines = [status.healthy ? "✓ Healthy: \(size)" : "✗ \(counted(total, "condition")): \(size)"]
     let shown = status.conditions.prefix(all ? total : mostInBrief)
     let isFull = all || total <= mostInFull
     let indent = String(repeating: " ", count: 10)
@@ -33,6 +33,4 @@ enum StatusText {
   static func describe(_ silence: Warren_V1_AlertSilence) -> String {
     "\(ConditionSubject(wire: silence.subject)), until \(TimeText.wholeSeconds(silence.until))"
   }
-
-  private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
 }

@@ -23,7 +23,7 @@ struct VolumeAdopt: AsyncParsableCommand {
       $0.id = id
       $0.name = name
       $0.service = service
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     let (before, volume) = try await options.withClient { client in
       let before = try await client.allVolumes(options.callOptions).volumes

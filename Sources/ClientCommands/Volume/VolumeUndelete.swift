@@ -28,7 +28,7 @@ struct VolumeUndelete: AsyncParsableCommand {
           $0.id = id
           $0.name = name
           $0.replace = replace
-          $0.requestID = RequestRecord.ID.random().rawValue
+          $0.requestID = newRequestID()
         }
         let answer = try await client.call(needing: .dataRecords) {
           try await $0.undeleteVolume(request, options: options.callOptions)

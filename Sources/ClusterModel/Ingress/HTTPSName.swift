@@ -17,7 +17,7 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
     let what = "https \(text.quoted) is not valid"
     let remedy = "write NAME or NAME:PORT, such as app.example.com:8080"
     if text.contains("/") { throw .invalid(what, "it has a scheme or a path", remedy) }
-    let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ":", maxSplits: 1)
     self.init(host: try HostName.normalized(String(parts[0])))
     guard parts.count == 2 else { return }
     guard parts[1].allSatisfy(\.isNumber), let number = UInt16(parts[1]), number > 0 else {

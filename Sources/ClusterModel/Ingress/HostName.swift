@@ -11,7 +11,7 @@ package enum HostName {
     }
     let name = (text.hasSuffix(".") ? String(text.dropLast()) : text).lowercased()
     if name.utf8.count > 253 { throw .invalid(what, "it has more than 253 characters", remedy) }
-    let labels = name.dropFirst(isWildcard(name) ? 2 : 0).split(separator: ".", omittingEmptySubsequences: false)
+    let labels = name.dropFirst(isWildcard(name) ? 2 : 0).fields(separator: ".")
     for label in labels.map(String.init) {
       if let why = label.whyNotDNSLabel { throw .invalid(what, "of its part \(label.quoted), \(why)", remedy) }
     }

@@ -62,8 +62,8 @@ private struct Field {
 
   func values(_ text: Substring, _ what: String) throws(WarrenError) -> Set<Int> {
     var values: Set<Int> = []
-    for item in text.split(separator: ",", omittingEmptySubsequences: false) {
-      let parts = item.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    for item in text.fields(separator: ",") {
+      let parts = item.fields(separator: "/", maxSplits: 1)
       guard let bounds = bounds(parts[0], hasStep: parts.count == 2) else {
         throw .invalid(
           what, "\(String(item).quoted) is no \(name)",
@@ -80,7 +80,7 @@ private struct Field {
 
   private func bounds(_ text: Substring, hasStep: Bool) -> ClosedRange<Int>? {
     if text == "*" { return range }
-    let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
+    let ends = text.fields(separator: "-", maxSplits: 1)
     guard let first = value(ends[0]) else { return nil }
     if ends.count == 1 { return first...(hasStep ? range.upperBound : first) }
     guard var last = value(ends[1]) else { return nil }

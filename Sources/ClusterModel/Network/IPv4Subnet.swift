@@ -8,7 +8,7 @@ package struct IPv4Subnet: Hashable, Sendable, CustomStringConvertible {
 
   /// - Throws: `invalidArgument` for anything but `a.b.c.d/n` with n from 0 to 32.
   package init(_ text: String) throws(WarrenError) {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.fields(separator: "/")
     guard parts.count == 2, let address = IPv4Address(parts[0]), let length = Int(parts[1]), (0...32).contains(length) else {
       throw WarrenError(.invalidArgument, "'\(text)' is not an IPv4 subnet; write it as 10.88.0.0/16")
     }

@@ -49,7 +49,7 @@ package struct MeshPeer: Hashable, Sendable, Identifiable {
   /// Nil for a node outside the cluster network.
   package init?(_ node: ClusterNode) {
     guard let underlay = node.description.underlay else { return nil }
-    let advertised = node.roles.contains(.manager) ? HostPort(node.apiAddress).map { [$0.host] } ?? [] : []
+    let advertised = node.isManager ? HostPort(node.apiAddress).map { [$0.host] } ?? [] : []
     self.init(
       id: node.id, publicKey: underlay.publicKey, port: underlay.port,
       hosts: advertised + underlay.addresses.filter { !advertised.contains($0) }, blocks: node.blocks, relayLane: node.relayLane)

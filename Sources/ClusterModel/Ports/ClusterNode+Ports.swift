@@ -2,16 +2,16 @@ extension ClusterNode {
   /// The ports that it would yield.
   /// - Parameter isMixed: see `hasNodeWithoutSecondPorts`.
   package func yieldablePorts(isMixed: Bool) -> [OwnPort] {
-    guard roles.contains(.worker) else { return [] }
+    guard isWorker else { return [] }
     return description.ownPorts.filter { !isMixed || !$0.isClusterPort || $0.isYielded }
   }
 
   fileprivate func keeps(_ port: PublishedPort, isMixed: Bool) -> Bool {
-    guard roles.contains(.worker) else { return false }
+    guard isWorker else { return false }
     if yieldablePorts(isMixed: isMixed).contains(where: { $0.isWanted(by: [port]) }) { return false }
     if description.ownPorts.contains(where: { $0.secondListener.conflicts(with: port) }) { return true }
     guard port.transport == .tcp else { return description.underlay?.port == port.hostPort }
-    return roles.contains(.manager) && [apiAddress, raftAddress].contains { HostPort($0)?.port == Int(port.hostPort) }
+    return isManager && [apiAddress, raftAddress].contains { HostPort($0)?.port == Int(port.hostPort) }
   }
 }
 

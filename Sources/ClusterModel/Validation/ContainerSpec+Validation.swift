@@ -50,7 +50,7 @@ extension ContainerSpec {
 
   private func validateIdentity() throws(WarrenError) {
     if !user.isEmpty {
-      let parts = user.split(separator: ":", omittingEmptySubsequences: false)
+      let parts = user.fields(separator: ":")
       let what = "user \(user.quoted) is not valid"
       let remedy = "write it as USER[:GROUP], each a name or a number"
       if parts.count > 2 { throw .invalid(what, "it has more than one colon", remedy) }
@@ -82,7 +82,7 @@ extension ContainerSpec {
         "capability \(name.quoted) is not valid", "Linux has none of that name", "use a name of capabilities(7), such as NET_ADMIN, or ALL")
     }
     for device in devices {
-      let parts = device.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+      let parts = device.fields(separator: ":").map(String.init)
       let what = "device \(device.quoted) is not valid"
       let remedy = "write it as /dev/NAME[:/dev/NAME[:rwm]]"
       if parts.count > 3 { throw .invalid(what, "it has more than two colons", remedy) }

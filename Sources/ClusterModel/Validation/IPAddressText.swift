@@ -6,7 +6,7 @@ package enum IPAddressText {
   /// an IPv6 address, since who has one has all that begin like it.
   /// - Parameter address: as the kernel writes it. Any other text is its own source.
   package static func source(of address: String) -> String {
-    let parts = address.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = address.fields(separator: ":")
     guard parts.count > 2, let last = parts.last else { return address }
     if address.hasPrefix("::ffff:"), isIPv4(String(last)) { return String(last) }
     var groups = parts.filter { !$0.isEmpty }
@@ -34,7 +34,7 @@ package enum IPAddressText {
   /// How many 16-bit groups the text stands for; nil when it is malformed.
   private static func groups(_ text: Substring, mayEndInIPv4: Bool) -> Int? {
     if text.isEmpty { return 0 }
-    let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ":")
     var count = 0
     for (index, part) in parts.enumerated() {
       if mayEndInIPv4, index == parts.count - 1, isIPv4(String(part)) {

@@ -56,7 +56,7 @@ extension TaskSpec {
   }
 
   package static func validate(alias: String) throws(WarrenError) {
-    let isValid = alias.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
+    let isValid = alias.fields(separator: ".").allSatisfy { label in
       (1...63).contains(label.utf8.count) && String(label).firstForbidden(allowing: "-_") == nil
     }
     guard isValid, alias.utf8.count <= 253 else {

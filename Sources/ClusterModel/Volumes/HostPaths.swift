@@ -45,10 +45,9 @@ extension ClusterVolume {
 extension ClusterVolume.Origin {
   /// `shop_nginx.conf-1a2b3c4d`: the name of its record or config, the same in every checkout. The hash is FNV-1a.
   package var name: String {
-    let hash = path.utf8.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
     let last = path.split(separator: "/").last.map(String.init) ?? ""
     let base = last.replacing(/^\.+|[^A-Za-z0-9._-]/, with: "").prefix(40)
-    let digits = String(UInt64(hash) | 1 << 32, radix: 16).dropFirst()
+    let digits = Hexadecimal.text(path.stableHash)
     return "\(project.isEmpty ? "path" : project)_\(base.isEmpty ? "dir" : base)-\(digits)"
   }
 }

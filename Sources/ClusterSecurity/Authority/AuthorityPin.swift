@@ -1,3 +1,4 @@
+import ClusterModel
 package import X509
 
 /// Names an authority by its key: the first 128 bits of SHA-256 over its public key (SubjectPublicKeyInfo, DER), as 32 lower-case

@@ -38,7 +38,7 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   /// Nil when the text is not one.
   package init?(uri: String) {
     guard uri.utf8.count <= 256, uri.hasPrefix("spiffe://") else { return nil }
-    let parts = uri.dropFirst("spiffe://".count).split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    let parts = uri.dropFirst("spiffe://".count).fields(separator: "/").map(String.init)
     guard parts.count == 3, let role = Role(rawValue: parts[1]),
       let identity = try? NodeIdentity(cluster: ClusterID(parts[0]), node: NodeID(parts[2]), role: role)
     else { return nil }
@@ -54,7 +54,7 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   /// have the same.
   package static func serverName(of node: NodeID) -> String {
     let isPlain = node.rawValue == node.rawValue.lowercased()
-    let labels = node.rawValue.split(separator: ".", omittingEmptySubsequences: false)
+    let labels = node.rawValue.fields(separator: ".")
     if isPlain, labels.allSatisfy({ String($0).whyNotDNSLabel == nil }) { return "\(node).node.warren" }
     return "\(Hexadecimal.text(SHA256.hash(data: Array(node.rawValue.utf8)).prefix(16))).hash.warren"
   }

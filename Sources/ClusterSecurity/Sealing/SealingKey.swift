@@ -1,3 +1,4 @@
+import ClusterModel
 import Crypto
 
 /// A 256-bit key for AES-GCM.

@@ -59,7 +59,7 @@ package actor AlertLoop {
     history.observe(reader.conditions(in: view), after: step, now: now)
     let onsets = history.entries.mapValues(\.since)
     reader.onsets.withLockedValue { $0 = onsets }
-    let workers = view.nodes.filter { $0.state == .ready && $0.roles.contains(.worker) }
+    let workers = view.nodes.filter { $0.state == .ready && $0.isWorker }
     let unheard = Set(workers.map(\.id)).subtracting(connected)
     outboxes = outboxes.filter { view.alertReceiver($0.key) != nil }
     for receiver in view.alertReceivers {

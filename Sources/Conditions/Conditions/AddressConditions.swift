@@ -48,7 +48,7 @@ package enum AddressConditions {
     let silent = view.nodes.filter { $0.state == .down }
       .filter { [.holding, .backup].contains(AddressProjection.addressState(of: $0, in: view)) }
     // The former holder's report may be the latest change.
-    let members = view.nodes.filter { $0.roles.contains(.worker) }
+    let members = view.nodes.filter(\.isWorker)
     condition.since = members.map(\.meta.updatedAt).max() ?? inputs.now
     if !silent.isEmpty { return settled(stale(address, on: silent.map(\.id), since: condition.since), inputs) }
     condition.nextStep = "see keepalived's lines in the system log of \(backups.map(\.id).abridgedList)"

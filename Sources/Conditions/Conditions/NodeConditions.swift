@@ -55,7 +55,7 @@ enum NodeConditions {
 
   private static func brokenPaths(of node: ClusterNode, in view: StoreView) -> Condition? {
     // A single worker needs no mesh, and managers without containers do not open theirs for it.
-    guard view.nodes.contains(where: { $0.id != node.id && $0.roles.contains(.worker) }) else { return nil }
+    guard view.nodes.contains(where: { $0.id != node.id && $0.isWorker }) else { return nil }
     if node.reportedFaults.isMeshDown { return node.warning("mesh-broken", "cannot use its WireGuard device") }
     // A path that both ends report belongs to the node with the lower id.
     let peers = node.reportedFaults.unreachablePeers.compactMap(view.node).filter {

@@ -66,7 +66,7 @@ extension ServiceSlots {
   /// The workers that meet its constraints, whatever their state.
   static func eligibleNodes(for service: ClusterService, in view: StoreView) -> [ClusterNode] {
     let constraints = service.spec.task.placement.constraints.compactMap { try? Constraint(parsing: $0) }
-    return view.nodes.filter { node in node.roles.contains(.worker) && constraints.allSatisfy { $0.matches(node) } }
+    return view.nodes.filter { node in node.isWorker && constraints.allSatisfy { $0.matches(node) } }
   }
 
   /// The nodes whose outage or drain holds up a job's run.

@@ -26,14 +26,3 @@ package struct ContainerdUnreachable: Error, CustomStringConvertible {
 
   package var description: String { cause.map { "\($0)" } ?? "\(code)" }
 }
-
-/// Runs a call whose object may be gone already.
-///
-/// - Returns: nil when containerd answered `notFound`.
-func unlessMissing<Result: Sendable>(_ body: () async throws -> Result) async throws -> Result? {
-  do {
-    return try await body()
-  } catch let error as WarrenError where error.code == .notFound {
-    return nil
-  }
-}

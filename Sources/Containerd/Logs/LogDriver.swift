@@ -45,7 +45,7 @@ package enum LogDriver {
   }
 
   private static func parse(_ value: String) -> (LogLimits, String)? {
-    let parts = value.split(separator: ",", maxSplits: 2, omittingEmptySubsequences: false)
+    let parts = value.fields(separator: ",", maxSplits: 2)
     guard parts.count == 3, let bytes = Int(parts[0]), let files = Int(parts[1]), bytes > 0, files > 0, parts[2].hasPrefix("/") else { return nil }
     var limits = LogLimits()
     limits.bytesPerFile = bytes

@@ -63,7 +63,7 @@ package struct ProxySettings: Sendable, Hashable {
     rest = rest.prefix { $0 != "/" }
     var proxy = Proxy(host: "", port: 0)
     if let at = rest.lastIndex(of: "@") {
-      let login = rest[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map { decoded($0) }
+      let login = rest[..<at].fields(separator: ":", maxSplits: 1).map { decoded($0) }
       proxy.user = login[0]
       proxy.password = login.count == 2 ? login[1] : ""
       rest = rest[rest.index(after: at)...]

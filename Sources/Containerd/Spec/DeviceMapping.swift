@@ -8,7 +8,7 @@ struct DeviceMapping: Hashable {
 
   /// - Throws: `WarrenError(.invalidArgument)` when it is not of that form.
   init(_ text: String) throws(WarrenError) {
-    let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    let parts = text.fields(separator: ":").map(String.init)
     let isAccess = { (part: String) in !part.isEmpty && part.allSatisfy { "rwm".contains($0) } }
     host = parts[0]
     container = parts[0]

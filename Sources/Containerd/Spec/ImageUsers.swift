@@ -27,7 +27,7 @@ struct ImageUsers {
   /// - Parameter name: `user[:group]`, each a name or a number; empty means root.
   /// - Throws: `WarrenError(.failedPrecondition)` when the image has no such user or group.
   func resolve(_ name: String, groups further: [String] = []) throws(WarrenError) -> Resolved {
-    let parts = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    let parts = name.fields(separator: ":", maxSplits: 1).map(String.init)
     let userName = parts.first.flatMap { $0.isEmpty ? nil : $0 } ?? "0"
     let users = Self.entries(passwd, isGroup: false)
     let groups = Self.entries(group, isGroup: true)
@@ -66,7 +66,7 @@ struct ImageUsers {
 
   private static func entries(_ text: String?, isGroup: Bool) -> [Entry] {
     (text ?? "").split(whereSeparator: \.isNewline).compactMap { line in
-      let fields = line.split(separator: ":", omittingEmptySubsequences: false)
+      let fields = line.fields(separator: ":")
       guard !line.hasPrefix("#"), fields.count >= 3, let id = UInt32(fields[2]) else { return nil }
       return Entry(
         name: String(fields[0]), id: id, gid: isGroup || fields.count < 4 ? 0 : UInt32(fields[3]) ?? 0,

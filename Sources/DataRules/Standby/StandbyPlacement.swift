@@ -33,7 +33,7 @@ package struct StandbyPlacement {
   package var primary: NodeID? { records.lazy.compactMap(\.nodeID).first }
   /// What the user asked for.
   package var policy: StandbyPolicy? { StandbyPolicy.strictest(of: records.compactMap(\.standby)) }
-  private var workers: [ClusterNode] { view.nodes.filter { $0.roles.contains(.worker) }.sorted { $0.id < $1.id } }
+  private var workers: [ClusterNode] { view.nodes.filter(\.isWorker).sorted { $0.id < $1.id } }
 
   /// Why the node cannot take the data and its services now.
   package func obstacle(on id: NodeID) -> String? { lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes }
@@ -182,7 +182,7 @@ extension StandbyPolicy {
 extension ClusterNode {
   /// Why it can be neither side of a standby.
   package var obstacleToStandbys: String? {
-    if !roles.contains(.worker) { return "node \(id) runs no containers" }
+    if !isWorker { return "node \(id) runs no containers" }
     if description.featureLevel < .availability { return "node \(id) has a version of Warren without standbys" }
     return blocks.isEmpty ? "node \(id) is outside the cluster network" : nil
   }

@@ -56,7 +56,7 @@ package struct VolumeInventory: Sendable {
     list: @escaping @Sendable (any VolumeOperations) async throws -> [VolumeCopy]
   ) async -> Self {
     await withTaskGroup(of: (NodeID, [VolumeCopy]?).self) { group in
-      for node in nodes where node.roles.contains(.worker) && node.description.featureLevel >= level {
+      for node in nodes where node.isWorker && node.description.featureLevel >= level {
         group.addTask {
           let copies = try? await withDeadline(.seconds(isSlow ? 15 : 5)) {
             try await list(copier.operations(on: node.id, for: ""))

@@ -70,7 +70,7 @@ extension ClusterNode {
 
   /// Why it cannot be given a volume.
   package var obstacleToVolumes: String? {
-    if !roles.contains(.worker) { return "node \(id) runs no containers" }
+    if !isWorker { return "node \(id) runs no containers" }
     if description.featureLevel < .volumes { return "node \(id) has a version of Warren without volumes" }
     if state != .ready { return "node \(id) is down" }
     return availability == .active ? nil : "node \(id) is draining"

@@ -79,7 +79,7 @@ package struct VolumeMover {
         return plan
       } catch {
         let involved = operation.attempts > 0 ? [volume.nodeID, operation.targetNode].compactMap(\.self) : []
-        let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id)
+        let workers = view.nodes.filter(\.isWorker).map(\.id)
         let mayReturn = workers.contains { node in
           context.isReconnecting(node) || involved.contains(node) && view.node(node)?.state != .ready
         }

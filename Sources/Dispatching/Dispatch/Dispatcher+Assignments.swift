@@ -48,7 +48,7 @@ extension Dispatcher {
           if isNews(event, to: new.id) {
             sessions[new.id]?.end(WarrenError(.unavailable, "Node \(new.id) was marked down just as it returned. Open another session."))
           }
-        case .node(let old?, let new?) where old.roles.contains(.manager) != new.roles.contains(.manager):
+        case .node(let old?, let new?) where old.isManager != new.isManager:
           // It opens another, and learns that its certificate is of the former role.
           if isNews(event, to: new.id) {
             sessions[new.id]?.isRestarting = true

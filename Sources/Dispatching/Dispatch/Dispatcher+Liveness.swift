@@ -51,7 +51,7 @@ extension Dispatcher {
   /// After a start (and after a change of leader) every worker gets a fresh grace. A node that is a manager only has no session to miss.
   func expectAll(_ view: StoreView) {
     let grace = max(usualGrace, Self.refoundedGrace(of: view, now: store.now()))
-    for node in view.nodes where node.state == .ready && node.roles.contains(.worker) {
+    for node in view.nodes where node.state == .ready && node.isWorker {
       if sessions[node.id] == nil, absences[node.id] == nil { noteAbsence(of: node.id, grace: grace) }
     }
   }

@@ -92,7 +92,7 @@ package actor Dispatcher {
     try checkRunning()
     // The role may have changed since the certificate was checked. That change would not end this session, which is
     // how a node learns of it.
-    if let isManager, store.view.node(node.id)?.roles.contains(.manager) == !isManager {
+    if let isManager, store.view.node(node.id)?.isManager == !isManager {
       throw WarrenError(
         .unavailable, "Node \(node.id) has another role now. Renew its certificate, and open a session with that.")
     }

@@ -24,10 +24,10 @@ package struct LinkNames: Sendable, Equatable {
   /// Matches the links of all tasks, in nftables.
   package var tasks: String { taskPrefix + "*" }
 
-  func task(_ address: IPv4Address) -> String { taskPrefix + Self.hexadecimal(address.rawValue) }
+  func task(_ address: IPv4Address) -> String { taskPrefix + Hexadecimal.text(address.rawValue) }
 
   /// The node's end of the link of a task that is on the bridge.
-  func bridgePort(_ address: IPv4Address) -> String { "veth" + Self.hexadecimal(address.rawValue) }
+  func bridgePort(_ address: IPv4Address) -> String { "veth" + Hexadecimal.text(address.rawValue) }
 
   /// The address of the task that has this link.
   func address(ofTaskLink name: String) -> IPv4Address? {
@@ -41,8 +41,6 @@ package struct LinkNames: Sendable, Equatable {
 
   /// Four digits of an FNV-1a hash.
   private static func tag(_ text: String) -> Substring {
-    hexadecimal(text.utf8.reduce(2_166_136_261 as UInt32) { ($0 ^ UInt32($1)) &* 16_777_619 }).prefix(4)
+    Hexadecimal.text(text.stableHash).prefix(4)
   }
-
-  private static func hexadecimal(_ number: UInt32) -> String { String(String(UInt64(number) | 1 << 32, radix: 16).dropFirst()) }
 }

@@ -48,7 +48,7 @@ package actor Mesh {
   private let logger: Logger
   private let start = ContinuousClock.now
   private let events = AsyncStream.makeStream(of: Event.self, bufferingPolicy: .bufferingNewest(4096))
-  private let signal = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let signal = AsyncStream.makeWakeUps()
   private var paths: MeshPaths?
   private var link: MeshLink?
   private var socket: ProbeSocket?

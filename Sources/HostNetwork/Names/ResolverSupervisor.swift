@@ -54,7 +54,7 @@ package actor ResolverSupervisor {
   private var channel: ResolverChannel?
   private var launch: Task<Void, any Error>?
   private var hasTakenOver = false
-  private let losses = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let losses = AsyncStream.makeWakeUps()
 
   /// - Parameters:
   ///   - program: this program's path.

@@ -17,7 +17,7 @@ package struct PeerTasks: Hashable, Sendable {
 
   /// FNV-1a, folded to 16 bits.
   private static func tag(of task: TaskID) -> UInt16 {
-    let hash = task.rawValue.utf8.reduce(2_166_136_261 as UInt32) { ($0 ^ UInt32($1)) &* 16_777_619 }
+    let hash = task.rawValue.stableHash
     return UInt16(truncatingIfNeeded: hash ^ hash >> 16)
   }
 }

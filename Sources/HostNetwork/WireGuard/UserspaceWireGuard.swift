@@ -43,13 +43,13 @@ struct UserspaceWireGuard: WireGuardDevice {
   }
 
   func setIdentity(privateKey: [UInt8], port: UInt16?) throws {
-    _ = try request(["set=1", "private_key=\(Self.hexadecimal(privateKey))"] + (port.map { ["listen_port=\($0)"] } ?? []))
+    _ = try request(["set=1", "private_key=\(Hexadecimal.text(privateKey))"] + (port.map { ["listen_port=\($0)"] } ?? []))
   }
 
   func apply(_ changes: [WireGuardChange]) throws {
     var lines = ["set=1"]
     for change in changes {
-      lines.append("public_key=\(Self.hexadecimal(change.publicKey))")
+      lines.append("public_key=\(Hexadecimal.text(change.publicKey))")
       if change.removes { lines.append("remove=true") }
       if let endpoint = change.endpoint { lines.append("endpoint=\(endpoint)") }
       if let allowed = change.allowedIPs { lines += ["replace_allowed_ips=true"] + allowed.map { "allowed_ip=\($0)" } }
@@ -76,8 +76,6 @@ struct UserspaceWireGuard: WireGuardDevice {
     if let status = pairs.last.flatMap({ Int32($0.value) }), status != 0 { throw SystemError(abs(status)) }
     return pairs
   }
-
-  private static func hexadecimal(_ bytes: [UInt8]) -> String { bytes.map { String(Int($0) | 256, radix: 16).dropFirst() }.joined() }
 
   private static func bytes(_ text: String) -> [UInt8] {
     let digits = text.compactMap(\.hexDigitValue)

@@ -9,7 +9,7 @@ package enum AddressProjection {
   /// node whose keepalived starts, whether or not a manager is in reach then.
   static func addressRecords(of id: NodeID, in view: StoreView) -> [IngressRecord] {
     guard let address = view.cluster?.ingress?.address else { return [] }
-    let others = view.nodes.filter { $0.id != id && $0.roles.contains(.worker) }
+    let others = view.nodes.filter { $0.id != id && $0.isWorker }
     let peers = others.flatMap { $0.description.underlay?.addresses ?? [] }.compactMap { IPv4Address($0) }
       .filter { address.subnet.contains($0) && $0 != address.ip }
     return [.address(AddressPlan(ip: address.ip, peers: Set(peers).sorted()))]

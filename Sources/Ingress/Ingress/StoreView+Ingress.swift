@@ -94,7 +94,7 @@ extension StoreView {
 
   package func workers(matching constraints: [String]) -> [ClusterNode] {
     let parsed = constraints.compactMap { try? Constraint(parsing: $0) }
-    return nodes.filter { node in node.roles.contains(.worker) && parsed.allSatisfy { $0.matches(node) } }
+    return nodes.filter { node in node.isWorker && parsed.allSatisfy { $0.matches(node) } }
       .sorted { $0.id < $1.id }
   }
 }

@@ -148,7 +148,7 @@ struct TraefikLabels {
 
   /// Traefik ignores the case of its own words, but not that of names, or of a middleware's options.
   private static func normalized(_ key: String) -> String {
-    let parts = key.split(separator: ".", omittingEmptySubsequences: false)
+    let parts = key.fields(separator: ".")
     let isMiddleware = parts.count > 2 && parts[2].lowercased() == "middlewares"
     return parts.enumerated().map { $0 == 3 || $0 > 4 && isMiddleware ? String($1) : $1.lowercased() }
       .joined(separator: ".")

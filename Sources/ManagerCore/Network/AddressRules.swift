@@ -70,7 +70,7 @@ package enum AddressRules {
 
   /// Why a worker is outside the cluster network; nil when it is inside.
   package static func networkProblem(of node: ClusterNode, in view: StoreView) -> String? {
-    guard node.blocks.isEmpty, node.roles.contains(.worker), node.state == .ready else { return nil }
+    guard node.blocks.isEmpty, node.isWorker, node.state == .ready else { return nil }
     do {
       let range = try availableRange(in: view)
       if let obstacle = AddressAllocator(range: range, nodes: view.nodes).obstacle(for: node) { return obstacle }

@@ -9,7 +9,7 @@ extension StoreView {
   }
 
   package func isReady(_ id: NodeID?) -> Bool {
-    id.flatMap(node).map { $0.state == .ready && $0.roles.contains(.worker) } == true
+    id.flatMap(node).map { $0.state == .ready && $0.isWorker } == true
   }
 
   package func featureLevel(of id: NodeID) -> FeatureLevel { node(id)?.description.featureLevel ?? .base }

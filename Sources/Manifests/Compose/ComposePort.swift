@@ -9,8 +9,8 @@ struct ComposePort {
   init(_ value: DocumentValue) throws {
     self.value = value
     guard value.isMapping else {
-      let halves = try value.text().split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-      var parts = halves[0].split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+      let halves = try value.text().fields(separator: "/", maxSplits: 1)
+      var parts = halves[0].fields(separator: ":").map(String.init)
       container = parts.removeLast()
       host = parts.popLast() ?? ""
       address = parts.joined(separator: ":")
@@ -72,7 +72,7 @@ struct ComposePort {
   }
 
   private static func range(_ text: String) -> ClosedRange<UInt16>? {
-    let ends = text.split(separator: "-", omittingEmptySubsequences: false).map { UInt16($0) }
+    let ends = text.fields(separator: "-").map { UInt16($0) }
     guard ends.count <= 2, let first = ends.first ?? nil, let last = ends.last ?? nil, first <= last else { return nil }
     return first...last
   }

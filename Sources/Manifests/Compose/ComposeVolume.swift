@@ -47,7 +47,7 @@ struct ComposeVolume {
     if text.prefixMatch(of: /[A-Za-z]:\\|[A-Za-z]:\/[^:]*:\/|\\\\/) != nil {
       throw value.error("'\(text)' mounts a path of Windows; use a path of the node, a relative path or a volume")
     }
-    var parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    var parts = text.fields(separator: ":").map(String.init)
     if parts.count == 1 || parts.count == 2 && ["ro", "rw"].contains(parts[1]) {
       parts.insert("", at: 0)
     } else if parts.count > 3 || parts[0].isEmpty || parts[1].isEmpty {

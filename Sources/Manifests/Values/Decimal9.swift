@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// A non-negative decimal number with up to nine digits after the point, held exactly.
 struct Decimal9 {
   let billionths: Int64
@@ -6,7 +8,7 @@ struct Decimal9 {
 
   init?(_ text: some StringProtocol) {
     let text = String(text)
-    let parts = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ".", maxSplits: 1)
     let digits = parts.count > 1 ? parts[1] : ""
     guard let first = parts.first, !(first.isEmpty && digits.isEmpty), digits.count <= 9, !text.hasSuffix("."),
       (first + digits).allSatisfy({ $0.isASCII && $0.isNumber }),

@@ -1,8 +1,10 @@
+import ClusterModel
+
 /// `--device /dev/HOST[:/dev/CONTAINER[:rwm]]`.
 enum DeviceText {
   static func parse(_ text: String) throws -> String {
     let usage = "use /dev/HOST[:/dev/CONTAINER[:rwm]]"
-    let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ":")
     guard (1...3).contains(parts.count), parts.prefix(2).allSatisfy({ $0.hasPrefix("/") }) else {
       throw ValueError("'\(text)' is not a device; \(usage)")
     }

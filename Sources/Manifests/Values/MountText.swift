@@ -9,8 +9,8 @@ enum MountText {
   static func parse(_ text: String) throws -> Mount {
     if text.hasPrefix("/") || !text.contains("=") && text.contains(":") { return try parseShort(text) }
     var fields: [String: String] = [:]
-    for field in text.split(separator: ",", omittingEmptySubsequences: false) {
-      let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+    for field in text.fields(separator: ",") {
+      let parts = field.fields(separator: "=", maxSplits: 1)
       let name = try canonical(String(parts.first ?? ""), in: text)
       guard fields.updateValue(parts.count > 1 ? String(parts[1]) : "true", forKey: name) == nil else {
         throw ValueError("'\(name)' is given twice in mount '\(text)'")
@@ -36,7 +36,7 @@ enum MountText {
   }
 
   static func parseTmpfs(_ text: String) throws -> Mount {
-    let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ":", maxSplits: 1)
     let target = try absolute(parts.first.map(String.init), "path", in: text)
     var mount = Mount(kind: .tmpfs, target: target)
     for option in parts.count > 1 ? parts[1].split(separator: ",") : [] {
@@ -54,13 +54,13 @@ enum MountText {
   }
 
   private static func parseShort(_ text: String) throws -> Mount {
-    let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    let parts = text.fields(separator: ":").map(String.init)
     let refusal = ValueError("'\(text)' is not a mount; \(usage)")
     guard (2...3).contains(parts.count), !parts[0].isEmpty else { throw refusal }
     let isPath = parts[0].contains("/") || parts[0].hasPrefix(".") || parts[0].hasPrefix("~")
     let source = isPath ? try absolute(parts[0], "source", in: text) : parts[0]
     var mount = Mount(kind: isPath ? .bind : .volume, source: source, target: try absolute(parts[1], "target", in: text))
-    for option in parts.count == 3 ? parts[2].split(separator: ",", omittingEmptySubsequences: false) : [] {
+    for option in parts.count == 3 ? parts[2].fields(separator: ",") : [] {
       guard apply(String(option), to: &mount) else { throw refusal }
     }
     return mount

@@ -4,7 +4,7 @@ package import ClusterModel
 /// manager assigns one.
 package enum PortText {
   package static func parse(_ text: String) throws -> PublishedPort {
-    let parts = text.split(separator: ",", omittingEmptySubsequences: false)
+    let parts = text.fields(separator: ",")
     var port = try parseMapping(String(parts[0]))
     for option in parts.dropFirst() {
       // Swarm calls it ingress.
@@ -18,7 +18,7 @@ package enum PortText {
 
   private static func parseMapping(_ text: String) throws -> PublishedPort {
     let usage = "use [IP:]HOST:CONTAINER[/udp], for example 8080:80 or 127.0.0.1:5353:53/udp"
-    let halves = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    let halves = text.fields(separator: "/", maxSplits: 1)
     guard let addresses = halves.first, !addresses.isEmpty else { throw ValueError("'\(text)' is not a published port; \(usage)") }
     let transport: PublishedPort.TransportProtocol
     switch halves.count > 1 ? halves[1].lowercased() : "tcp" {
@@ -42,9 +42,9 @@ package enum PortText {
       }
       let address = String(addresses[addresses.index(after: addresses.startIndex)..<close])
       guard IPAddressText.isValid(address) else { throw ValueError("'\(address)' in '\(text)' is not an IP address; \(usage)") }
-      return (address, addresses[addresses.index(close, offsetBy: 2)...].split(separator: ":", omittingEmptySubsequences: false))
+      return (address, addresses[addresses.index(close, offsetBy: 2)...].fields(separator: ":"))
     }
-    var parts = addresses.split(separator: ":", omittingEmptySubsequences: false)
+    var parts = addresses.fields(separator: ":")
     guard parts.count == 3 else { return ("", parts) }
     let address = String(parts.removeFirst())
     guard IPAddressText.isValid(address) else { throw ValueError("'\(address)' in '\(text)' is not an IP address; \(usage)") }

@@ -19,8 +19,8 @@ enum SecretText {
   private static func parse(_ text: String, _ kind: ClusterSecret.Kind, directory: String) throws -> SecretReference {
     let usage = "use NAME[,target=PATH][,uid=N][,gid=N][,mode=0400]"
     var fields: [String: String] = [:]
-    for (index, part) in text.split(separator: ",", omittingEmptySubsequences: false).enumerated() {
-      let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    for (index, part) in text.fields(separator: ",").enumerated() {
+      let pair = part.fields(separator: "=", maxSplits: 1).map(String.init)
       let (key, value) = pair.count == 2 ? (pair[0] == "src" ? "source" : pair[0], pair[1]) : (index == 0 ? "source" : "", pair[0])
       guard ["source", "target", "uid", "gid", "mode"].contains(key) else { throw ValueError("'\(part)' is not understood; \(usage)") }
       guard fields.updateValue(value, forKey: key) == nil else { throw ValueError("'\(key)' is given twice; \(usage)") }

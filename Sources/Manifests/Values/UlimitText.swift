@@ -7,7 +7,7 @@ enum UlimitText {
     guard LinuxNames.ulimits.contains(name) else {
       throw ValueError("unknown ulimit '\(name)'; one of \(LinuxNames.ulimits.sorted().joined(separator: ", "))")
     }
-    let parts = values.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = values.fields(separator: ":")
     guard let first = parts.first, parts.count <= 2 else { throw ValueError("ulimit '\(text)' must be NAME=SOFT[:HARD]") }
     let soft = try limit(first, in: text)
     let hard = parts.count == 2 ? try limit(parts[1], in: text) : soft

@@ -133,7 +133,7 @@ struct DaemonConfiguration: Sendable {
   }
 
   private static func check(subnet: String) throws {
-    let parts = subnet.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = subnet.fields(separator: "/")
     guard parts.count == 2, IPAddressText.isValid(String(parts[0])), !parts[0].contains(":"), let bits = Int(parts[1]), (8...29).contains(bits) else {
       throw WarrenError(.invalidArgument, "--cni-subnet '\(subnet)' is not an IPv4 network of /8 to /29; use for example 10.87.0.0/16")
     }

@@ -27,7 +27,7 @@ struct ManagerRelay: Service {
   }
 
   func run() async throws {
-    let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (wakeUps, wake) = AsyncStream.makeWakeUps()
     await cancelWhenGracefulShutdown {
       await withDiscardingTaskGroup { group in
         group.addTask { await mesh.run() }
@@ -44,7 +44,7 @@ struct ManagerRelay: Service {
   /// - Returns: whether it relays now.
   private func reconcile(wasRelaying: Bool) async -> Bool {
     let view = store.view
-    let workers = view.nodes.filter { $0.roles.contains(.worker) }.compactMap(MeshPeer.init)
+    let workers = view.nodes.filter(\.isWorker).compactMap(MeshPeer.init)
     // One worker has nobody to be relayed to.
     guard let range = view.cluster?.range, let own = view.node(configuration.nodeID).flatMap(MeshPeer.init), own.relayLane != nil, workers.count > 1
     else {

@@ -39,7 +39,7 @@ package struct ClusterRestoration: Sendable {
     settings.chooseSubnet(beside: before.cluster?.range)
     let nodeID = try DaemonConfiguration.nodeID(options.nodeID ?? hostname)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings, hostname: hostname)
-    if let taken = before.node(nodeID), !taken.roles.contains(.manager), expectsWorkers {
+    if let taken = before.node(nodeID), !taken.isManager, expectsWorkers {
       throw WarrenError(.alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
     }
     let refounding = Refounding(manager: nodeID, runsContainers: configuration.runsContainers, now: .now, backup: backup.madeAt)

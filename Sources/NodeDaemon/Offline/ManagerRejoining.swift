@@ -21,7 +21,7 @@ package struct ManagerRejoining: Sendable {
     self.console = console
   }
 
-  private static let logger = Logger(label: "warren") { _ in SwiftLogNoOpLogHandler() }
+  private static let logger = Logger.silent
 
   package func run() async throws {
     let security = SecurityDirectory(dataDirectory: dataDir)

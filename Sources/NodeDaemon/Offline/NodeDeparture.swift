@@ -67,7 +67,7 @@ package struct NodeDeparture: Sendable {
   private func hasKeys(_ directory: DataDirectory) throws -> Bool { try directory.security.keptSealingKeys() != nil }
 
   private func addresses(_ directory: DataDirectory, _ own: NodeCredentials) async throws -> [String] {
-    let quiet = Logger(label: "warren") { _ in SwiftLogNoOpLogHandler() }
+    let quiet = Logger.silent
     var known: [String] = []
     if own.identity.role == .manager {
       // Not this one, which will end.

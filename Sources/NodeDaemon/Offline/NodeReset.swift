@@ -12,7 +12,7 @@ package struct NodeReset {
   private let directory: DataDirectory
   private let deletesVolumes: Bool
   private let console: Console
-  private let logger = Logger(label: "warren") { _ in SwiftLogNoOpLogHandler() }
+  private let logger = Logger.silent
 
   /// - Throws: when the directory is not Warren's.
   package init(dataDir: String, deletesVolumes: Bool, console: Console) throws {

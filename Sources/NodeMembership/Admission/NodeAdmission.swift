@@ -35,7 +35,7 @@ package struct NodeAdmission: Sendable {
       let grant = try Admission(cluster: authority.cluster, trust: authority.trust, now: now()).join(
         token: token, request: request, node: node.id, roles: node.roles, tokens: JoinTokens(Array(view.tokens)), stored: stored,
         removedKeys: view.cluster?.removedKeys ?? [])
-      if let stored, stored.roles.contains(.manager) != (grant.identity.role == .manager) {
+      if let stored, stored.isManager != (grant.identity.role == .manager) {
         throw WarrenError(
           .alreadyExists,
           "node \(node.id) is in the cluster with another role; remove it first: warren node remove \(node.id), or use another --node-id")
@@ -106,16 +106,16 @@ package struct NodeAdmission: Sendable {
   /// - Throws: while the node's role is not decided: it could be another a moment later.
   private static func checkSettled(_ node: ClusterNode) throws(WarrenError) {
     if node.leaving { throw WarrenError(.failedPrecondition, "node \(node.id) is being removed from the cluster; wait until that is done") }
-    if node.memberID != 0, !node.roles.contains(.manager) {
+    if node.memberID != 0, !node.isManager {
       throw WarrenError(.failedPrecondition, "node \(node.id) is still being taken out of the managers; wait until that is done")
     }
   }
 
   private static func newMemberID(of node: ClusterNode, _ transaction: inout StoreTransaction) throws -> UInt64 {
-    guard node.roles.contains(.manager) else {
+    guard node.isManager else {
       throw WarrenError(.failedPrecondition, "node \(node.id) is no manager, so it has no log to begin anew; start it: warren start")
     }
-    guard transaction.view.nodes.contains(where: { $0.id != node.id && $0.roles.contains(.manager) && !$0.leaving }) else {
+    guard transaction.view.nodes.contains(where: { $0.id != node.id && $0.isManager && !$0.leaving }) else {
       throw WarrenError(.failedPrecondition, "\(node.id) is the only manager; nobody else has what was in its log; see: warren cluster recover")
     }
     return try nextMemberID(for: node, &transaction)

@@ -52,7 +52,7 @@ package struct MemberLoop {
     case nil: break
     }
     try await conclude(members.filter { !$0.isLastingManager && !overview.hasMember($0.member) })
-    for manager in managers where !manager.roles.contains(.worker) {
+    for manager in managers where !manager.isWorker {
       try await note(manager, overview, leading: leading)
     }
   }
@@ -89,7 +89,7 @@ extension ClusterNode {
   package var member: MemberID { MemberID(rawValue: memberID) }
 
   /// A manager that is to stay one.
-  package var isLastingManager: Bool { roles.contains(.manager) && !leaving }
+  package var isLastingManager: Bool { isManager && !leaving }
 }
 
 extension RaftOverview {

@@ -29,7 +29,7 @@ package struct MembershipRules {
     if node.state == .ready, tasks > 0 {
       throw WarrenError(
         .failedPrecondition,
-        "node \(node.id) is up and runs \(tasks) \(tasks == 1 ? "task" : "tasks"); removing it would stop them before others run in their place; "
+        "node \(node.id) is up and runs \(counted(tasks, "task")); removing it would stop them before others run in their place; "
           + "move them first (warren node drain \(node.id)), or use --force")
     }
     if node.state == .ready, !isMember, !isOwnWish {
@@ -42,12 +42,12 @@ package struct MembershipRules {
 
   package func demotion(of node: ClusterNode, force: Bool) throws(WarrenError) -> [String] {
     if node.leaving { throw Self.isLeaving(node) }
-    return node.roles.contains(.manager) ? try withoutManager(node, force: force, doing: "demoting") : []
+    return node.isManager ? try withoutManager(node, force: force, doing: "demoting") : []
   }
 
   package func promotion(of node: ClusterNode) throws(WarrenError) -> [String] {
     if node.leaving { throw Self.isLeaving(node) }
-    if node.roles.contains(.manager) { return [] }
+    if node.isManager { return [] }
     if node.memberID != 0 {
       throw WarrenError(.failedPrecondition, "node \(node.id) is still being taken out of the managers; try again in a moment")
     }

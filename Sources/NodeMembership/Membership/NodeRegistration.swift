@@ -26,7 +26,7 @@ package enum NodeRegistration {
   /// others on which tasks may still run get as much time to come back as after a change of leader, before the first one gets those tasks.
   package static func expected(with arrived: ClusterNode?, in view: StoreView) -> [ClusterNode] {
     guard let arrived, arrived.state == .down else { return [] }
-    let others = view.nodes.filter { $0.roles.contains(.worker) && $0.id != arrived.id }
+    let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
     guard others.allSatisfy({ $0.state == .down }) else { return [] }
     return others.filter { view.tasks(onNode: $0.id).contains { $0.desiredState == .running && $0.status.isUp } }.map { worker in
       var worker = worker

@@ -20,7 +20,7 @@ package struct MachineLoss: Sendable {
   /// The node whose place the new machine takes: the one with its name, else the former manager with the most data.
   /// A worker keeps its place, since it may return.
   package func predecessor(in before: StoreView) -> ClusterNode? {
-    guard node.roles.contains(.worker) else { return nil }
+    guard node.isWorker else { return nil }
     let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
     return before.node(node.id) ?? before.nodes.filter { $0.roles == [.manager, .worker] }.max { rank($0) < rank($1) }
   }
@@ -51,7 +51,7 @@ package struct MachineLoss: Sendable {
 
   /// The services that cannot run on the new machine, each with the constraint that excludes it.
   package func excludedServices(in view: StoreView) -> [String] {
-    guard !keepsWorkers, node.roles.contains(.worker) else { return [] }
+    guard !keepsWorkers, node.isWorker else { return [] }
     let own = view.node(node.id) ?? node
     let relative = view.volumes.filter { $0.kind == .relativePath }
     return view.services.compactMap { service in

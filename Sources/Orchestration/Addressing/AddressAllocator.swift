@@ -52,7 +52,7 @@ package struct AddressAllocator {
   package mutating func admit(_ node: inout ClusterNode) {
     if node.blocks.isEmpty, obstacle(for: node) == nil { addBlock(to: &node) }
     let label = node.labels[ClusterNode.relayLabel]
-    guard !node.blocks.isEmpty, label == "true" || node.roles.contains(.manager) && label != "false" else { return node.relayLane = nil }
+    guard !node.blocks.isEmpty, label == "true" || node.isManager && label != "false" else { return node.relayLane = nil }
     guard node.relayLane == nil else { return }
     let free = ClusterRange.laneNumbers.filter { !takenLanes.contains($0) }
     guard let lane = free.first(where: { !isAvoided(range.lane($0)) }) ?? free.first else { return }
@@ -94,7 +94,7 @@ package struct AddressAllocator {
   /// cached, is seldom the next one, and concurrent transactions seldom want the same. A counter would need a write.
   private static func firstFree(in subnet: IPv4Subnet, from first: Int, for id: String, isTaken: (IPv4Address) -> Bool) -> IPv4Address? {
     let count = subnet.count - 1 - first
-    let start = Int(id.utf8.reduce(2_166_136_261 as UInt32) { ($0 ^ UInt32($1)) &* 16_777_619 })
+    let start = Int(id.stableHash)
     for step in 0..<count where !isTaken(subnet[first + (start + step) % count]) { return subnet[first + (start + step) % count] }
     return nil
   }

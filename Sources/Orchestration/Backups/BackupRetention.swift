@@ -23,7 +23,7 @@ package struct BackupRetention {
 
   /// - Throws: `invalidArgument`.
   package init(_ text: String) throws(WarrenError) {
-    for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+    for part in text.fields(separator: ",") {
       guard let match = part.wholeMatch(of: #/ ?([1-9][0-9]{0,3})([a-z]?)/#), let count = Int(match.1),
         let unit = Unit(rawValue: String(match.2)), counts.updateValue(count, forKey: unit) == nil
       else {

@@ -27,6 +27,6 @@ struct PlacementRules {
 
   /// Whether nothing but a drain speaks against the node.
   func match(_ node: ClusterNode) -> Bool {
-    node.roles.contains(.worker) && (constraints?.allSatisfy { $0.matches(node) } ?? false)
+    node.isWorker && (constraints?.allSatisfy { $0.matches(node) } ?? false)
   }
 }

@@ -129,7 +129,7 @@ extension ServicePlanner {
   private mutating func stage(_ rollout: Rollout, _ done: Int, of total: Int, share: Int) {
     if done < share { return }
     service.rollout?.state = .staged
-    service.rollout?.message = "\(done) of \(total) \(total == 1 ? "task" : "tasks") run revision \(rollout.to)"
+    service.rollout?.message = "\(done) of \(counted(total, "task")) run revision \(rollout.to)"
   }
 
   mutating func complete() {

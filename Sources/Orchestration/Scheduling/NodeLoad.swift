@@ -29,7 +29,7 @@ struct NodeLoad {
   init(node: ClusterNode, isMixed: Bool = false) {
     self.node = node
     ports = node.description.ownPorts.map { HeldPort(port: $0.secondListener, holder: "warren itself") }
-    guard node.roles.contains(.manager) else { return }
+    guard node.isManager else { return }
     for address in [node.apiAddress, node.raftAddress] {
       guard let own = HostPort(address) else { continue }
       // An IP address is listened on, with a name all of the machine's are.

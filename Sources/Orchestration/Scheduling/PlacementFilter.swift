@@ -11,7 +11,7 @@ struct AvailabilityFilter: PlacementFilter {
   var allowsDraining = false
 
   func check(_ load: NodeLoad) -> Unfit? {
-    if !load.node.roles.contains(.worker) { return .notWorker }
+    if !load.node.isWorker { return .notWorker }
     if load.node.state != .ready { return .down }
     if !load.node.runtimeProblem.isEmpty { return .runtime(load.node.runtimeProblem) }
     return load.node.availability == .active || allowsDraining ? nil : .draining

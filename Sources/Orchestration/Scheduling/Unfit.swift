@@ -87,6 +87,6 @@ enum Unfit: Hashable {
       }
     }
     let parts = order.compactMap { groups[$0] }.enumerated().sorted { (-$0.element.count, $0.offset) < (-$1.element.count, $1.offset) }
-    return parts.map { "\($0.element.count) \($0.element.count == 1 ? "node" : "nodes"): \($0.element.best.text)" }.joined(separator: ", ")
+    return parts.map { "\(counted($0.element.count, "node")): \($0.element.best.text)" }.joined(separator: ", ")
   }
 }

@@ -40,7 +40,7 @@ package actor ControlLoops: Service {
 
   /// Runs until cancelled, shut down, or the store closes.
   package func run() async throws {
-    let (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (signals, signal) = AsyncStream.makeWakeUps()
     await withTaskCancellationOrGracefulShutdownHandler {
       await withDiscardingTaskGroup { group in
         group.addTask { await self.followStore(signal) }

@@ -103,7 +103,7 @@ package struct RunStart: Sendable {
   }
 
   private static func fits(_ id: NodeID, _ service: ClusterService, in view: StoreView) -> Bool {
-    guard let node = view.node(id), node.roles.contains(.worker) else { return false }
+    guard let node = view.node(id), node.isWorker else { return false }
     return node.state == .ready && node.availability == .active && service.spec.allows(id, in: view)
   }
 

@@ -86,7 +86,7 @@ package struct Deploy: Sendable {
   }
 
   func dataPlan(in view: StoreView, _ context: Context) -> DataPlan {
-    let worker = localNode.flatMap(view.node).flatMap { $0.roles.contains(.worker) ? $0.id : nil }
+    let worker = localNode.flatMap(view.node).flatMap { $0.isWorker ? $0.id : nil }
     return DataPlan(survey: context.survey, localNode: worker, now: context.now)
   }
 

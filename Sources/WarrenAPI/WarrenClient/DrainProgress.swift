@@ -1,3 +1,4 @@
+import ClusterModel
 import WarrenProto
 
 /// What has still to leave a node that drains, folded from the task watch. Pure: told about changes, asked for words.
@@ -27,7 +28,7 @@ package struct DrainProgress: Sendable {
 
   package var left: Int { here.count }
   /// `2 tasks left`.
-  package var summary: String { "\(left) \(left == 1 ? "task" : "tasks") left" }
+  package var summary: String { "\(counted(left, "task")) left" }
   var isDone: Bool { isSynced && here.isEmpty }
 
   /// Why it is not over yet: what is to take the place of a task here finds none itself.

@@ -11,7 +11,7 @@ extension WarrenClient {
     _ request: Warren_V1_PutBackupDestinationRequest, _ options: CallOptions
   ) async throws -> Warren_V1_PutBackupDestinationResponse {
     var request = request
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     var options = options
     // The manager runs restic several times, which may take longer than a unary call may by default.
     options.timeout = options.timeout ?? .seconds(600)

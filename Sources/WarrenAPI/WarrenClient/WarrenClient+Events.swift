@@ -1,10 +1,11 @@
+import ClusterModel
 import GRPCCore
 package import WarrenProto
 
 extension WarrenClient {
   /// Wake-ups, several changes in one. The stream ends when the daemon cannot be reached any more; the next list says so.
   package func changes(kinds: [Warren_V1_ObjectKind]) -> AsyncStream<Void> {
-    let (wakeUps, send) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (wakeUps, send) = AsyncStream.makeWakeUps()
     let reader = Task {
       var request = Warren_V1_StreamEventsRequest()
       request.follow = true

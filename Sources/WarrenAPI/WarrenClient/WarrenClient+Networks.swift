@@ -8,7 +8,7 @@ extension WarrenClient {
   }
 
   package func deleteNetwork(_ network: Warren_V1_Network, _ options: CallOptions) async throws -> Warren_V1_DeleteNetworkResponse {
-    let request = Warren_V1_DeleteNetworkRequest.with { ($0.id, $0.requestID) = (network.id, RequestRecord.ID.random().rawValue) }
+    let request = Warren_V1_DeleteNetworkRequest.with { ($0.id, $0.requestID) = (network.id, newRequestID()) }
     return try await call { try await $0.deleteNetwork(request, options: options) }
   }
 

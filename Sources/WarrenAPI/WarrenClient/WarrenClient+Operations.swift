@@ -12,7 +12,7 @@ extension WarrenClient {
       $0.names = names
       $0.volumes = withVolumes
       $0.now = now
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .operations) { try await $0.deleteStacks(request, options: options) }.operations
   }
@@ -24,7 +24,7 @@ extension WarrenClient {
     let request = Warren_V1_StartVolumeMoveRequest.with {
       $0.id = name
       $0.nodeID = node
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .operations) { try await $0.startVolumeMove(request, options: options) }.operation
   }
@@ -37,7 +37,7 @@ extension WarrenClient {
       $0.id = name
       $0.dryRun = confirmed == nil
       if let confirmed { $0.failover = confirmed }
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .availability) { try await $0.startFailover(request, options: options) }
   }
@@ -48,7 +48,7 @@ extension WarrenClient {
     let request = Warren_V1_StartDrainRequest.with {
       $0.nodeID = node
       $0.drainGrace = grace.wire
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .operations) { try await $0.startDrain(request, options: options) }.operation
   }

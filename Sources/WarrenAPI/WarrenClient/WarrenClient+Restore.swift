@@ -10,7 +10,7 @@ extension WarrenClient {
     let request = Warren_V1_StartRestoreRequest.with {
       $0.restore = restore.wire
       $0.dryRun = isDryRun
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .safeguards) { try await $0.startRestore(request, options: options) }
   }

@@ -8,7 +8,7 @@ extension WarrenClient {
   }
 
   package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws -> Warren_V1_DeleteServiceResponse {
-    let request = Warren_V1_DeleteServiceRequest.with { ($0.id, $0.requestID) = (service.id, RequestRecord.ID.random().rawValue) }
+    let request = Warren_V1_DeleteServiceRequest.with { ($0.id, $0.requestID) = (service.id, newRequestID()) }
     return try await call { try await $0.deleteService(request, options: options) }
   }
 
@@ -18,7 +18,7 @@ extension WarrenClient {
     var request = Warren_V1_ChangeRolloutRequest()
     request.id = name
     request.action = action
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     return try await call { [request] in try await $0.changeRollout(request, options: options) }
   }
 
@@ -28,7 +28,7 @@ extension WarrenClient {
     var request = Warren_V1_UpdateServiceRequest()
     request.id = service
     request.replicas = replicas
-    request.requestID = RequestRecord.ID.random().rawValue
+    request.requestID = newRequestID()
     let response = try await call { [request] in try await $0.updateService(request) }
     return (try ClusterService(wire: response.service), Int(response.previousReplicas))
   }

@@ -17,7 +17,7 @@ extension WarrenClient {
       $0.name = name
       $0.from = current
       $0.to = deploy ?? 0
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .operations) { try await $0.rollBackStack(request, options: options) }
   }

@@ -63,7 +63,7 @@ extension WarrenClient {
       $0.id = volume.id
       $0.force = force
       $0.now = now
-      $0.requestID = RequestRecord.ID.random().rawValue
+      $0.requestID = newRequestID()
     }
     return try await call { try await $0.deleteVolume(request, options: options) }
   }
