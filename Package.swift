@@ -274,7 +274,7 @@ let package = Package(
     library(
       "CommandKit",
       [
-        "ClusterModel", "Manifests", "ProgramSupport", "WarrenAPI",
+        "ClusterModel", "GRPCSupport", "Manifests", "ProgramSupport", "WarrenAPI",
         .argumentParser, .grpc, .nioConcurrency, .protobuf, .yams,
       ],
       small),

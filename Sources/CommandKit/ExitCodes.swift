@@ -1,6 +1,7 @@
 package import ArgumentParser
 import ClusterModel
 import GRPCCore
+import GRPCSupport
 import Manifests
 
 /// The process's exit status: a contract with scripts.
@@ -28,18 +29,7 @@ package enum ExitCodes {
     }
   }
 
-  static func code(of code: RPCError.Code) -> Int32 {
-    switch code {
-    case .invalidArgument, .outOfRange: usage
-    case .notFound: notFound
-    case .alreadyExists, .aborted: conflict
-    case .permissionDenied, .unauthenticated: denied
-    case .unavailable: unavailable
-    case .deadlineExceeded: timedOut
-    case .cancelled: interrupted
-    default: failed
-    }
-  }
+  static func code(of code: RPCError.Code) -> Int32 { self.code(of: WarrenError.Code(code)) }
 
   /// What to print (nil: nothing) and the status to exit with. `root` formats errors of the argument parser.
   package static func outcome(of error: any Error, root: any ParsableCommand.Type) -> (message: String?, code: Int32) {

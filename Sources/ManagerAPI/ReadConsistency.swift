@@ -12,14 +12,6 @@ package struct ReadConsistency: ServerInterceptor {
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
     guard request.metadata[stringValues: StaleReads.key].contains(where: { $0 == "true" }) else { return try await next(request, context) }
-    var response = try await Self.$mayBeStale.withValue(true) { try await next(request, context) }
-    // What a stream answers is made after this returns.
-    if case .success(var contents) = response.accepted {
-      contents.producer = { [producer = contents.producer] writer in
-        try await Self.$mayBeStale.withValue(true) { try await producer(writer) }
-      }
-      response.accepted = .success(contents)
-    }
-    return response
+    return try await Self.$mayBeStale.serve(with: true) { try await next(request, context) }
   }
 }

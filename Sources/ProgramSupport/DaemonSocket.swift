@@ -33,9 +33,7 @@ package enum DaemonSocket {
 
   /// Where a symbolic link leads.
   package static func target(of link: String) -> String? {
-    var target = [CChar](repeating: 0, count: Int(PATH_MAX))
-    let length = readlink(link, &target, target.count)
-    return length > 0 ? String(decoding: target[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self) : nil
+    try? FileManager.default.destinationOfSymbolicLink(atPath: link)
   }
 
   /// Makes the daemon's socket findable by its API address; a link left by a daemon that died is replaced.

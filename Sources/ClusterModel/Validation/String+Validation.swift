@@ -36,21 +36,17 @@ extension String {
 
   /// Why this is no name of a service or a container's host; nil when it is one. Compose allows dots and underscores.
   package var whyNotServiceName: String? {
-    if isEmpty { return "it is empty" }
-    if let bad = firstForbidden(allowing: "._-") {
-      return "it contains \(bad.quoted)"
-    }
-    if utf8.count > 128 { return "it has \(utf8.count) characters" }
-    if hasPrefix("-") { return "it starts with a hyphen" }
-    if hasSuffix("-") { return "it ends with a hyphen" }
+    if let why = whyNotLabel(upTo: 128, allowing: "._-") { return why }
     return hasPrefix(".") || hasSuffix(".") || contains("..") ? "it has a dot at an end, or two in a row" : nil
   }
 
   /// Why this is no DNS label (RFC 1123: 1 to 63 letters, digits and hyphens, none at an end); nil when it is one.
-  package var whyNotDNSLabel: String? {
+  package var whyNotDNSLabel: String? { whyNotLabel(upTo: 63, allowing: "-") }
+
+  private func whyNotLabel(upTo length: Int, allowing punctuation: String) -> String? {
     if isEmpty { return "it is empty" }
-    if let bad = firstForbidden(allowing: "-") { return "it contains \(bad.quoted)" }
-    if utf8.count > 63 { return "it has \(utf8.count) characters" }
+    if let bad = firstForbidden(allowing: punctuation) { return "it contains \(bad.quoted)" }
+    if utf8.count > length { return "it has \(utf8.count) characters" }
     if hasPrefix("-") { return "it starts with a hyphen" }
     if hasSuffix("-") { return "it ends with a hyphen" }
     return nil

@@ -51,15 +51,12 @@ extension AdminContext {
 
   /// Holds the key in clear: for a file of mode 0600 (`PrivateFile`).
   package func file() throws -> [UInt8] {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     let links = try credentials.trust.links.pem()
-    return Array(
-      try encoder.encode(
-        File(
-          warrenContext: 1, name: name, cluster: cluster.rawValue, addresses: addresses,
-          roots: try credentials.trust.roots.pem(), links: links.isEmpty ? nil : links,
-          certificate: try credentials.chain.pem(), key: credentials.key.pemRepresentation)))
+    return try PrivateFile.json(
+      File(
+        warrenContext: 1, name: name, cluster: cluster.rawValue, addresses: addresses,
+        roots: try credentials.trust.roots.pem(), links: links.isEmpty ? nil : links,
+        certificate: try credentials.chain.pem(), key: credentials.key.pemRepresentation))
   }
 
   /// What was exported. Its certificate is verified against the roots beside it.

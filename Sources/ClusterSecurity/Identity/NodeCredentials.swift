@@ -53,13 +53,10 @@ extension NodeCredentials {
 
   package func file(sealedWith keys: SealingKeyring) throws -> [UInt8] {
     let sealed = try keys.seal(Array(key.rawRepresentation), for: .nodeKey)
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-    return Array(
-      try encoder.encode(
-        File(
-          format: 1, chain: try chain.pem(), roots: try trust.roots.pem(), links: try trust.links.pem(),
-          sealedKey: Data(sealed).base64EncodedString())))
+    return try PrivateFile.json(
+      File(
+        format: 1, chain: try chain.pem(), roots: try trust.roots.pem(), links: try trust.links.pem(),
+        sealedKey: Data(sealed).base64EncodedString()))
   }
 
   package init(file bytes: [UInt8], sealedWith keys: SealingKeyring) throws(WarrenError) {

@@ -47,7 +47,7 @@ package struct PrivateFile: Sendable {
     guard file >= 0 else { throw failure("write") }
     var done = 0
     while done < bytes.count {
-      let count = bytes.withUnsafeBytes { Glibc.write(file, $0.baseAddress.map { $0 + done }, $0.count - done) }
+      let count = bytes[done...].withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
       if count <= 0 { break }
       done += count
     }

@@ -48,7 +48,7 @@ package final class NewFile: Sendable {
     let isWritten = state.withLockedValue { state in
       var done = 0
       while done < bytes.count {
-        let count = bytes.withUnsafeBytes { Glibc.write(state.descriptor, $0.baseAddress.map { $0 + done }, $0.count - done) }
+        let count = bytes[done...].withUnsafeBytes { Glibc.write(state.descriptor, $0.baseAddress, $0.count) }
         if count < 0, errno == EINTR { continue }
         guard count > 0 else { return false }
         done += count

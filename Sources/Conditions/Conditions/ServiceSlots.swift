@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import Ingress
 import Orchestration
 
 /// Sorts the slots of a service that have no ready task by their cause: a node, planned work, or the service itself.
@@ -65,8 +66,7 @@ extension StoreView {
 extension ServiceSlots {
   /// The workers that meet its constraints, whatever their state.
   static func eligibleNodes(for service: ClusterService, in view: StoreView) -> [ClusterNode] {
-    let constraints = service.spec.task.placement.constraints.compactMap { try? Constraint(parsing: $0) }
-    return view.nodes.filter { node in node.isWorker && constraints.allSatisfy { $0.matches(node) } }
+    view.workers(matching: service.spec.task.placement.constraints)
   }
 
   /// The nodes whose outage or drain holds up a job's run.

@@ -11,6 +11,7 @@ package actor ImageStore {
   let pulls = SharedPulls()
   private let turns = DownloadTurns()
   private let leases: Leases
+  /// overlayfs, or native where that does not work.
   private var snapshotter: String?
   /// What images were found to be, by name: their documents need not be read again while the name means the same content.
   private var known: [String: PreparedImage] = [:]
@@ -21,17 +22,15 @@ package actor ImageStore {
   var names: ImageNames { ImageNames(client: client) }
 
   /// - Parameters:
-  ///   - snapshotter: nil to use overlayfs, or native where that does not work.
   ///   - owner: of the leases it makes; only one store at a time may have this one.
   package init(
-    client: ContainerdClient, registry: RegistryConfiguration, platform: Platform = .current, snapshotter: String? = nil, owner: String = "",
+    client: ContainerdClient, registry: RegistryConfiguration, platform: Platform = .current, owner: String = "",
     logger: Logger
   ) {
     leases = Leases(client: client, owner: owner)
     self.client = client
     self.registry = registry
     self.platform = platform
-    self.snapshotter = snapshotter
     self.logger = logger
   }
 

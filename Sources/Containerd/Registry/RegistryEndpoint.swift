@@ -72,7 +72,6 @@ package struct RegistryEndpoint: Hashable, Sendable {
   private static func isLoopback(_ authority: String) -> Bool {
     if authority.hasPrefix("[") { return authority.prefix { $0 != "]" } == "[::1" }
     let host = authority.prefix { $0 != ":" }
-    let octets = host.fields(separator: ".")
-    return host == "localhost" || (octets.count == 4 && octets[0] == "127" && octets.allSatisfy { UInt8($0) != nil })
+    return host == "localhost" || IPv4Address(host)?.bytes.first == 127
   }
 }

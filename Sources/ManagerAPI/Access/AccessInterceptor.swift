@@ -33,7 +33,7 @@ struct AccessInterceptor: ServerInterceptor {
     switch origin {
     case .local:
       let call = try await authorize(nil, request.metadata, context.descriptor.method, source)
-      return try await serve(call, request, context, next)
+      return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
     case .network(let gate):
       let peer: Result<VerifiedCertificate?, CertificateRefusal> = await Self.peer(at: gate, context)
       guard case .success(let known?) = peer else {
@@ -41,12 +41,12 @@ struct AccessInterceptor: ServerInterceptor {
           let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
           if case .failure(let refusal) = peer, refusal != .missing, !isOpen { throw refusal.error }
           let call = try await authorize(nil, request.metadata, context.descriptor.method, source)
-          return try await serve(call, request, context, next)
+          return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
         }
       }
       var call = try await authorize(known, request.metadata, context.descriptor.method, source)
       call.traffic = gate.traffic(remote: context.remotePeer, local: context.localPeer)
-      return try await serve(call, request, context, next)
+      return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
     }
   }
 
@@ -101,21 +101,6 @@ struct AccessInterceptor: ServerInterceptor {
       let certificate = try await verifier.verify(chain, as: .client, now: now(), grace: RenewalSchedule.grace)
       return certificate.identity == caller.identity ? certificate : nil
     } catch { throw error.error }
-  }
-
-  private func serve<Input: Sendable, Output: Sendable>(
-    _ call: AuthorizedCall, _ request: StreamingServerRequest<Input>, _ context: ServerContext,
-    _ next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
-  ) async throws -> StreamingServerResponse<Output> {
-    var response = try await AuthorizedCall.$current.withValue(call) { try await next(request, context) }
-    // What a stream answers is made after this returns.
-    if case .success(var contents) = response.accepted {
-      contents.producer = { [producer = contents.producer] writer in
-        try await AuthorizedCall.$current.withValue(call) { try await producer(writer) }
-      }
-      response.accepted = .success(contents)
-    }
-    return response
   }
 
   /// Slows strangers from an address from which many failed calls came.

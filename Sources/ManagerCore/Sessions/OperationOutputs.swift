@@ -1,6 +1,5 @@
 package import ClusterModel
 package import GRPCCore
-import NIOConcurrencyHelpers
 package import WarrenAPI
 package import WarrenProto
 

@@ -50,7 +50,7 @@ final class ComposeReading {
   func text(of path: String, _ place: Place) throws -> String? {
     guard let bytes = try bytes(of: path, place) else { return nil }
     do { return try budget.take(try ApplyFiles.text(bytes, of: path)) } catch {
-      throw DocumentError(place, (error as? WarrenError)?.message ?? "\(error)")
+      throw DocumentError(place, WarrenError.message(of: error))
     }
   }
 

@@ -63,7 +63,7 @@ struct NodeOptions: ParsableArguments {
   }
 
   func logger() -> Logger {
-    if detach { return Logger.silent }
+    if detach { return .silent }
     let level = logLevel ?? Environment.process["WARREN_LOG_LEVEL"].flatMap(Logger.Level.init(rawValue:)) ?? .info
     return Logger(label: "warren") { _ in DaemonLogHandler(level: level, json: logFormat == .json) }
   }

@@ -1,4 +1,5 @@
 import ClusterModel
+import ClusterSecurity
 import FoundationEssentials
 import Glibc
 
@@ -91,13 +92,11 @@ struct DataDirectory: Sendable {
   /// Durable before it returns, and never half written.
   func keep(_ settings: DaemonSettings) throws {
     if let kept = try? self.settings(), kept == settings { return }
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-    let data = try encoder.encode(settings)
+    let data = try PrivateFile.json(settings)
     let temporary = "\(settingsFile).new"
     let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw Self.failure("write", temporary) }
-    let written = data.withUnsafeBytes { write(file, $0.baseAddress, $0.count) }
+    let written = write(file, data, data.count)
     guard written == data.count, fsync(file) == 0, rename(temporary, settingsFile) == 0 else {
       let failure = Self.failure("write", settingsFile)
       close(file)

@@ -21,7 +21,6 @@ package struct ManagerRejoining: Sendable {
     self.console = console
   }
 
-  private static let logger = Logger.silent
 
   package func run() async throws {
     let security = SecurityDirectory(dataDirectory: dataDir)
@@ -48,7 +47,7 @@ package struct ManagerRejoining: Sendable {
     if hasLog {
       aside = try LogRecovery(dataDirectory: dataDir).rejoin(as: identity)
     } else {
-      try LogDatabase.create(dataDirectory: dataDir, identity: identity, founders: [], logger: Self.logger).close()
+      try LogDatabase.create(dataDirectory: dataDir, identity: identity, founders: [], logger: .silent).close()
     }
     console.line("✓ Manager \(node) begins anew, as member \(number) of cluster \(own.identity.cluster)")
     if let aside { console.line("  The damaged log is in \(aside)") }
@@ -65,7 +64,7 @@ package struct ManagerRejoining: Sendable {
 
   private func newMember(_ own: NodeCredentials) async throws -> CertificateCalls.Renewed {
     var others = try manager?.split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description } ?? []
-    if others.isEmpty, let book = try? PeerBook(dataDirectory: dataDir, logger: Self.logger) {
+    if others.isEmpty, let book = try? PeerBook(dataDirectory: dataDir, logger: .silent) {
       others = book.entries.filter { $0.nodeID != own.identity.node && !$0.apiAddress.isEmpty }.map(\.apiAddress)
     }
     guard !others.isEmpty else {

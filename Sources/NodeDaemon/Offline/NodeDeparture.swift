@@ -67,11 +67,10 @@ package struct NodeDeparture: Sendable {
   private func hasKeys(_ directory: DataDirectory) throws -> Bool { try directory.security.keptSealingKeys() != nil }
 
   private func addresses(_ directory: DataDirectory, _ own: NodeCredentials) async throws -> [String] {
-    let quiet = Logger.silent
     var known: [String] = []
     if own.identity.role == .manager {
       // Not this one, which will end.
-      known = try PeerBook(dataDirectory: directory.path, logger: quiet).entries.filter { $0.nodeID != own.identity.node }.map(\.apiAddress)
+      known = try PeerBook(dataDirectory: directory.path, logger: .silent).entries.filter { $0.nodeID != own.identity.node }.map(\.apiAddress)
     } else {
       if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") { known = try await journal.managers().map(\.address) }
       known += try directory.settings()?.managers ?? []

@@ -79,13 +79,7 @@ package final class PeerBook: Sendable {
 
   /// For a manager that is about to become one and was told of the others, itself among them.
   package static func write(_ entries: [Entry], dataDirectory: String) throws {
-    try PrivateFile(path(in: dataDirectory)).write(try encoded(entries))
-  }
-
-  private static func encoded(_ entries: [Entry]) throws -> [UInt8] {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-    return Array(try encoder.encode(entries))
+    try PrivateFile(path(in: dataDirectory)).write(try PrivateFile.json(entries))
   }
 
   package var entries: [Entry] { state.withLockedValue { $0.entries } }
@@ -159,7 +153,7 @@ package final class PeerBook: Sendable {
 
   /// As the book is by then: what is written last is the newest.
   private func save() {
-    do { try file.write(try Self.encoded(entries)) } catch {
+    do { try file.write(try PrivateFile.json(entries)) } catch {
       logger.error("managers.not-kept", metadata: ["file": "\(file.path)", "error": "\(error)"])
     }
   }

@@ -146,9 +146,9 @@ struct ClusterLoad {
 
   mutating func place(_ task: ClusterTask, at position: Int) {
     nodes[position].add(task)
-    if task.run != nil { return }
-    if task.desiredState == .running { slots[Slot(task)] = position }
-    if task.desiredState == .running { running[task.serviceName, default: []].append((task.slot, nodes[position].node.id)) }
+    guard task.run == nil, task.desiredState == .running else { return }
+    slots[Slot(task)] = position
+    running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }
 
   /// Less is better. The task that goes when this one has come does not count, or an update would put all tasks on one node after the other; but for
@@ -163,6 +163,12 @@ struct ClusterLoad {
       let failing = nodes[position].isFailing(for: task.serviceID) ? 1 : 0
       return (yielding, failing, groups?[position] ?? 0, ofService, nodes[position].taskCount - leaving, leaving)
     }
+  }
+
+  func candidates(for task: ClusterTask) -> [(position: Int, Preference)] {
+    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self)
+    let fitting = nodes.indices.filter { position in filters.allSatisfy { $0.check(nodes[position]) == nil } }
+    return Array(zip(fitting, preferences(fitting, for: task)))
   }
 
   /// By node: the service's tasks on all nodes with the same labels, the first preference weighing most. Nil without preferences.

@@ -19,19 +19,13 @@ struct AvailabilityFilter: PlacementFilter {
 }
 
 struct ConstraintFilter: PlacementFilter {
-  private let constraints: [Result<Constraint, WarrenError>]
-  private let texts: [String]
+  private let constraints: [(text: String, parsed: Constraint?)]
 
-  init(_ placement: Placement) {
-    texts = placement.constraints
-    constraints = placement.constraints.map { text in
-      do throws(WarrenError) { return .success(try Constraint(parsing: text)) } catch { return .failure(error) }
-    }
-  }
+  init(_ placement: Placement) { constraints = placement.constraints.map { ($0, try? Constraint(parsing: $0)) } }
 
   func check(_ load: NodeLoad) -> Unfit? {
-    for (constraint, text) in zip(constraints, texts) {
-      guard case .success(let constraint) = constraint else { return .badConstraint(text) }
+    for (text, constraint) in constraints {
+      guard let constraint else { return .badConstraint(text) }
       if !constraint.matches(load.node) { return .constraint(constraint.description) }
     }
     return nil

@@ -68,10 +68,8 @@ extension ClusterLoad {
   }
 
   fileprivate func betterNode(for task: ClusterTask) -> NodeID? {
-    let filters = [AvailabilityFilter()] + Scheduler.filters(for: task, self)
-    let fitting = nodes.indices.filter { position in filters.allSatisfy { $0.check(nodes[position]) == nil } }
     guard let own = crowding(at: task),
-      let (best, preference) = zip(fitting, preferences(fitting, for: task)).min(by: { $0.1 < $1.1 })
+      let (best, preference) = candidates(for: task).min(by: { $0.1 < $1.1 })
     else { return nil }
     return Self.crowding(preference).lexicographicallyPrecedes(own) ? nodes[best].node.id : nil
   }

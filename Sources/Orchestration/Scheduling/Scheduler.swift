@@ -65,9 +65,7 @@ package enum Scheduler {
     let task = ClusterTask(
       id: "", serviceID: service.id, serviceName: service.spec.name, slot: 1, revision: service.revision,
       spec: service.spec.task)
-    let filters = [AvailabilityFilter()] + filters(for: task, load)
-    let fitting = load.nodes.indices.filter { position in filters.allSatisfy { $0.check(load.nodes[position]) == nil } }
-    return zip(fitting, load.preferences(fitting, for: task)).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
+    return load.candidates(for: task).sorted { $0.1 < $1.1 }.map { load.nodes[$0.0].node.id }
   }
 
   /// Where the task's direct predecessor has had its image fetched.

@@ -1,0 +1,18 @@
+import GRPCCore
+
+extension TaskLocal {
+  /// Binds the value for a whole call.
+  func serve<Output>(
+    with value: Value, _ handler: () async throws -> StreamingServerResponse<Output>
+  ) async throws -> StreamingServerResponse<Output> {
+    var response = try await withValue(value, operation: handler)
+    // What a stream answers is made after this returns.
+    if case .success(var contents) = response.accepted {
+      contents.producer = { [producer = contents.producer] writer in
+        try await self.withValue(value) { try await producer(writer) }
+      }
+      response.accepted = .success(contents)
+    }
+    return response
+  }
+}
