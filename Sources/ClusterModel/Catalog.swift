@@ -19,7 +19,7 @@ package struct Catalog: Sendable {
   }
 
   package var nodes: [ClusterNode] { sorted { if case .node(let node) = $0 { node } else { nil } } }
-  package var networks: [ClusterNetwork] { [.default] + networksByID.values.sorted { $0.id < $1.id } }
+  package var networks: [ClusterNetwork] { [.default] + networksByID.values.sorted(on: \.id) }
   package var services: [ClusterService] { sorted { if case .service(let service) = $0 { service } else { nil } } }
   package var tasks: [ClusterTask] { sorted { if case .task(let task) = $0 { task } else { nil } } }
 
@@ -41,7 +41,7 @@ package struct Catalog: Sendable {
   }
 
   private func sorted<Object: Identifiable>(_ object: (CatalogRecord) -> Object?) -> [Object] where Object.ID: Comparable {
-    records.values.compactMap(object).sorted { $0.id < $1.id }
+    records.values.compactMap(object).sorted(on: \.id)
   }
 }
 

@@ -47,7 +47,7 @@ extension TaskSpec {
     for index in ports.indices where ports[index].hostIP == "0.0.0.0" { task.ports[index].hostIP = "" }
     task.ports.sort { ($0.hostPort, $0.transport.rawValue, $0.hostIP) < ($1.hostPort, $1.transport.rawValue, $1.hostIP) }
     task.placement.constraints = Set(placement.constraints).sorted()
-    task.networks = memberships.sorted { $0.name < $1.name }.map {
+    task.networks = memberships.sorted(on: \.name).map {
       NetworkAttachment(name: $0.name, aliases: Set($0.aliases).sorted(), address: $0.address)
     }
     task.networkAliases = []

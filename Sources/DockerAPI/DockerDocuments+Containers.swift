@@ -78,7 +78,7 @@ extension DockerDocuments {
   private func ports(of task: ClusterTask) -> [(port: ExposedPort, published: PublishedPort?)] {
     let published = task.spec.ports.map { (port: ExposedPort(number: $0.containerPort, transport: $0.transport), published: Optional($0)) }
     let exposed = Set((task.spec.container.options.exposedPorts + task.status.exposedPorts).compactMap(ExposedPort.init))
-    return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted { $0.port.number < $1.port.number }
+    return (published + exposed.subtracting(published.map(\.port)).map { ($0, nil) }).sorted(on: \.port.number)
   }
 
   /// Never `host`: a client would take that for its own node.

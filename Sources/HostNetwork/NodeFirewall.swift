@@ -158,7 +158,7 @@ package actor NodeFirewall {
 
   /// A mesh port leads to other nodes only when no task here serves it: a local task sees the client's address.
   private var targets: [PublishedTask] {
-    let local = published.sorted { $0.key < $1.key }.map(\.value)
+    let local = published.sorted(on: \.key).map(\.value)
     let served = PortIndex(remote.isEmpty ? [] : local.flatMap(\.ports))
     return local
       + remote.values.joined().map { task in

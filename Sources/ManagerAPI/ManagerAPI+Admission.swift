@@ -79,7 +79,7 @@ extension ManagerAPI {
     let issued = try await admission().admin(request: Array(request.certificateRequest), validity: validity)
     return try .with {
       $0.issued = try issued.wire
-      $0.addresses = view.nodes.filter { $0.isManager && !$0.apiAddress.isEmpty }.sorted { $0.id < $1.id }.map(\.apiAddress)
+      $0.addresses = view.nodes.filter { $0.isManager && !$0.apiAddress.isEmpty }.sorted(on: \.id).map(\.apiAddress)
     }
   }
 
@@ -106,7 +106,7 @@ extension ManagerAPI {
 
   private var joinManagers: [Warren_V1_JoinManager] {
     // Who is to go may lead until it has gone.
-    store.view.nodes.filter(\.holdsLog).sorted { $0.id < $1.id }.map { manager in
+    store.view.nodes.filter(\.holdsLog).sorted(on: \.id).map { manager in
       .with {
         $0.nodeID = manager.id.rawValue
         $0.apiAddress = manager.apiAddress

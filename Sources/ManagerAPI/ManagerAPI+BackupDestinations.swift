@@ -49,7 +49,7 @@ extension ManagerAPI {
     request: Warren_V1_ListBackupsRequest, context: ServerContext
   ) async throws -> Warren_V1_ListBackupsResponse {
     let view = try await currentView()
-    let all = view.backupDestinations.sorted { $0.name < $1.name }
+    let all = view.backupDestinations.sorted(on: \.name)
     return .with { $0.destinations = all.map { BackupStatus(of: $0, in: view, now: store.now()).wire } }
   }
 

@@ -13,7 +13,7 @@ extension ManagerAPI {
     let applied = ReadConsistency.mayBeStale ? nil : try await log.readBarrier()
     let view = store.view
     let overview = overview()
-    let nodes = Dictionary(view.nodes.filter { $0.memberID != 0 }.map { ($0.member, $0) }) { first, _ in first }
+    let nodes = view.nodes.filter { $0.memberID != 0 }.indexed(by: \.member)
     let voters = overview.configuration.voters
     func name(of member: MemberID) -> String {
       nodes[member]?.id.rawValue ?? (member == overview.own ? identity.node.rawValue : "member \(member)")
@@ -37,7 +37,7 @@ extension ManagerAPI {
           $0.reportedLeaderID = overview.reportedLeaders[member].map { name(of: $0) } ?? ""
           if let silence = overview.silence[member], member != overview.own { $0.lastContact = silence.wire }
         }
-      }.sorted { $0.id < $1.id }
+      }.sorted(on: \.id)
       $0.commitIndex = applied ?? overview.commit
       $0.version = identity.version
       $0.authority = StoredTrust(store).trust?.pins.first?.text ?? ""

@@ -19,7 +19,7 @@ extension ManagerAPI {
     watch.wayBack = request.watch.wayBack.isEmpty ? nil : request.watch.wayBack
     watch.isLenient = request.watch.lenient
     let verdict = DeployVerdict(
-      of: try Set(request.serviceIds).map(view.findService).sorted { $0.spec.name < $1.spec.name }.map(\.id), in: view,
+      of: try Set(request.serviceIds).map(view.findService).sorted(on: \.spec.name).map(\.id), in: view,
       since: request.hasSince ? Timestamp(wire: request.since) : now, now: now, waitsForNodes: request.waitForNodes,
       untilStarted: request.untilStarted, watch: request.hasWatch ? watch : nil)
     return .with {

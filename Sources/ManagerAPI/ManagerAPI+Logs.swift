@@ -25,11 +25,11 @@ extension ManagerAPI {
         return try await send(task, query, to: response)
       }
       let service = try view.findService(request.service)
-      let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted { $0.listingKey < $1.listingKey }
+      let tasks = Self.readable(view.tasksAndRuns(ofService: service.id)).sorted(on: \.listingKey)
       _ = consume view
       let history = try await sendHistory(of: tasks, query, to: response)
       // That the log of one that is to run is missing is said after what there is.
-      for (_, absence) in history.absences.sorted(by: { $0.key < $1.key }) {
+      for (_, absence) in history.absences.sorted(on: \.key) {
         if !query.follow { throw absence }
         try await response.write(LogLine(at: .epoch, stream: .stderr, bytes: Array(absence.description.utf8)).wire)
       }

@@ -20,8 +20,7 @@ extension ManagerAPI {
     }
     let operations = try await start("DeleteStacks", requestID: request.requestID) { transaction in
       let disposal: ClusterVolume.Disposal = request.now ? .delete : .trash
-      var seen: Set<String> = []
-      return try request.names.filter { seen.insert($0).inserted }.map {
+      return try request.names.distinct(by: \.self).map {
         try StackOperations.startDeletion(of: $0, volumes: request.volumes ? disposal : nil, in: &transaction)
       }
     }

@@ -58,7 +58,7 @@ extension ManagerAPI {
       do {
         let tasks = service.map { view.tasksAndRuns(ofService: $0) } ?? Array(view.tasks)
         _ = consume view
-        for task in tasks.filter(isSeen).sorted(by: { $0.listingKey < $1.listingKey }) {
+        for task in tasks.filter(isSeen).sorted(on: \.listingKey) {
           try await response.write(.init(.updated, task, in: store.view))
         }
       }

@@ -13,7 +13,7 @@ extension StoreView {
   func findTask(_ text: String) throws(WarrenError) -> ClusterTask {
     if text.isEmpty { throw WarrenError(.invalidArgument, "no task is named; the id is empty; give a task's id") }
     if let task = task(TaskID(text)) { return task }
-    let matches = tasks.filter { $0.id.rawValue.hasPrefix(text) }.sorted { $0.id < $1.id }
+    let matches = tasks.filter { $0.id.rawValue.hasPrefix(text) }.sorted(on: \.id)
     if matches.count > 1 {
       let names = matches.prefix(3).map(\.id.rawValue).joined(separator: ", ") + (matches.count > 3 ? ", …" : "")
       throw WarrenError(.invalidArgument, "task \(text.quoted) is ambiguous; \(matches.count) tasks begin so (\(names)); give more of the id")

@@ -3,7 +3,7 @@ import ClusterModel
 /// The expiry of the ingress's certificates in Prometheus's text format. A series ends with its certificate.
 enum CertificateMetrics {
   static func render(_ expiries: [String: Timestamp]) -> String {
-    let series = expiries.sorted { $0.key < $1.key }.map { name, expiry in
+    let series = expiries.sorted(on: \.key).map { name, expiry in
       ([("name", name)], Double(expiry.nanosecondsSinceEpoch / 1_000_000_000))
     }
     return PrometheusText.gauge("warren_ingress_certificate_expiry_timestamp_seconds", series)

@@ -9,7 +9,7 @@ enum TaskMetrics {
         let labels = [("stack", owner.stack), ("service", owner.service), ("slot", "\(owner.slot)"), ("task", owner.task.rawValue)]
         return (labels: PrometheusText.labels(labels), usage: usage)
       }
-    }.sorted { $0.labels < $1.labels }
+    }.sorted(on: \.labels)
     func family(_ suffix: String, _ value: (ResourceUsage) -> Double?) -> String {
       let name = "warren_task_\(suffix)"
       let lines = tasks.compactMap { task in value(task.usage).map { PrometheusText.line(name, task.labels, $0) } }

@@ -35,7 +35,7 @@ package struct RawAddress: Hashable, Sendable {
     if family == AF_INET, bytes.count >= 8 { return HostPort(host: IPv4Address(bytes: bytes[4..<8]).description, port: port) }
     var text = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
     guard family == AF_INET6, bytes.count >= 24, inet_ntop(AF_INET6, Array(bytes[8..<24]), &text, socklen_t(text.count)) != nil else { return nil }
-    return HostPort(host: String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self), port: port)
+    return HostPort(host: String(nulTerminated: text), port: port)
   }
 
   func withPointer<Result>(_ body: (UnsafePointer<sockaddr>?, socklen_t) -> Result) -> Result {

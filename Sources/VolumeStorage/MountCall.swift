@@ -56,6 +56,6 @@ struct MountCall: Equatable, Sendable {
     guard getaddrinfo(host, nil, &hints, &found) == 0, let first = found?.pointee,
       getnameinfo(first.ai_addr, first.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST) == 0
     else { throw WarrenError(.failedPrecondition, "cannot resolve \(host.quoted), the server of a volume; check its name and the node's DNS") }
-    return String(decoding: text.prefix { $0 != 0 }.map(UInt8.init), as: UTF8.self)
+    return String(nulTerminated: text)
   }
 }

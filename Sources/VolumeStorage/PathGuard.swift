@@ -69,7 +69,7 @@ package struct PathGuard: Sendable {
   package func survey(_ paths: [String]) async -> NodeData {
     let all = notes.all()
     var data = NodeData()
-    data.copies = all.filter { $0.value.isDevice != true }.map { $1.copy($0) }.sorted { $0.dataID < $1.dataID }
+    data.copies = all.filter { $0.value.isDevice != true }.map { $1.copy($0) }.sorted(on: \.dataID)
     // A path that was made again has several notes. The latest counts.
     var lastMountPoints: [String: String] = [:]
     for note in all.values.sorted(by: { $0.usedAt ?? 0 < $1.usedAt ?? 0 }) {

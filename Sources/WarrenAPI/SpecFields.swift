@@ -15,7 +15,7 @@ package enum SpecFields {
   /// One line for each field that does not have its default: `task.container.image: nginx:1`.
   package static func declared(_ spec: ServiceSpec) throws -> [String] {
     let usual = try fields(ServiceSpec(name: "", task: TaskSpec(container: ContainerSpec(image: ""))))
-    return try fields(spec).filter { usual[$0.key] != $0.value && $0.key != "name" }.sorted { $0.key < $1.key }.map {
+    return try fields(spec).filter { usual[$0.key] != $0.value && $0.key != "name" }.sorted(on: \.key).map {
       SafeText.singleLine("\($0.key): \($0.value)")
     }
   }

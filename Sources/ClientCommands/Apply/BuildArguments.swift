@@ -28,7 +28,7 @@ struct BuildArguments {
   /// - Parameter inherited: the environment that the builder gets anyway.
   /// - Throws: `invalidArgument` for a credential that would configure the builder.
   init(_ values: [String: String], inherited: [String: String]) throws(WarrenError) {
-    for (name, value) in values.sorted(by: { $0.key < $1.key }) {
+    for (name, value) in values.sorted(on: \.key) {
       let key = name.uppercased()
       let isCredential = key.contains(/TOKEN|PASS(WORD|WD)|SECRET|_PASS$|_KEY$/)
       let isSetting =

@@ -7,7 +7,7 @@ extension ClusterNode {
   var runsTasksOnThisMachine: Bool {
     var buffer = [CChar](repeating: 0, count: 256)
     guard isWorker, gethostname(&buffer, 255) == 0,
-      description.hostname == String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
+      description.hostname == String(nulTerminated: buffer)
     else { return false }
     let addresses = description.underlay?.addresses ?? []
     let own = ((try? System.enumerateDevices()) ?? []).compactMap { $0.address?.ipAddress }

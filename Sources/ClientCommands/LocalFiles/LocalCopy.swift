@@ -25,7 +25,7 @@ struct LocalCopy {
     let paths = Dictionary(plan.paths.map { ([$0.serviceName.lowercased(), $0.mount.target], $0) }) { $1 }
     let resolved = plan.preview.resolvedPaths.filter(\.volume.path.isEmpty)
     let containers = plan.specs.map(\.task.container)
-    return Dictionary(grouping: resolved, by: \.volume.name).sorted { $0.key < $1.key }.map { name, uses in
+    return Dictionary(grouping: resolved, by: \.volume.name).sorted(on: \.key).map { name, uses in
       var parts: [String: Part] = [:]
       for use in uses where parts[use.subpath] == nil {
         guard let path = paths[[use.serviceName.lowercased(), use.target]],
@@ -36,7 +36,7 @@ struct LocalCopy {
           path: path, subpath: use.subpath, useLocal: mount.useLocal, hasContent: mount.hasContent_p)
       }
       return LocalCopy(
-        volume: uses[0].volume, parts: parts.values.sorted { $0.subpath < $1.subpath },
+        volume: uses[0].volume, parts: parts.values.sorted(on: \.subpath),
         hidden: HiddenPaths(of: name, in: containers))
     }
   }
@@ -94,7 +94,7 @@ struct LocalCopy {
     let members = roots.map { $0.path.isFile ? $0.subpath : $0.subpath.isEmpty ? "." : "\($0.subpath)/." }
     var arguments = ["-C", directory, "-cf", archive] + (roots.allSatisfy(\.path.isFile) ? ["--dereference"] : [])
     for (root, member) in zip(roots, members) {
-      for (path, isDirectory) in leftOut(of: root).sorted(by: { $0.key < $1.key }) {
+      for (path, isDirectory) in leftOut(of: root).sorted(on: \.key) {
         let literal = (member + path).map { #"*?[\"#.contains($0) ? "\\\($0)" : "\($0)" }.joined()
         arguments.append("--exclude=\(literal)\(isDirectory ? "/*" : "")")
       }

@@ -12,7 +12,7 @@ package enum LabelRules {
     if labels.count > mostLabels {
       throw .invalid("\(labels.count) labels are too many for a \(owner)", "at most \(mostLabels) are allowed", "use fewer")
     }
-    for (key, value) in labels.sorted(by: { $0.key < $1.key }) {
+    for (key, value) in labels.sorted(on: \.key) {
       let what = "label \(key.quoted) of the \(owner) is not valid"
       if owner != "node", owner != "container" {
         try validateFreeText(key, value, what)

@@ -11,7 +11,7 @@ extension VolumeOptions: CustomReflectable {
 
   /// What is sealed, and sent to a node as a secret: keys and values, separated by NUL bytes.
   package var encoded: [UInt8] {
-    Array(values.sorted { $0.key < $1.key }.flatMap { [$0.key.utf8, $0.value.utf8] }.joined(separator: [0]))
+    Array(values.sorted(on: \.key).flatMap { [$0.key.utf8, $0.value.utf8] }.joined(separator: [0]))
   }
 
   package init(encoded: [UInt8]) {

@@ -12,7 +12,7 @@ enum FailoverConditions {
   private static let shownFor = Duration.seconds(24 * 3600)
 
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    let superseded = inputs.view.volumes.filter { $0.kind == .superseded }.sorted { $0.name < $1.name }
+    let superseded = inputs.view.volumes.filter { $0.kind == .superseded }.sorted(on: \.name)
     return Dictionary(grouping: superseded, by: \.superseded?.at).values.compactMap { loss(of: $0, inputs) }
       + inputs.view.groupsWithoutPrimary.compactMap { waiting($0, inputs) }
   }

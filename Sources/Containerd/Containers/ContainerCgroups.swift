@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Glibc
 
@@ -67,7 +68,7 @@ struct ContainerCgroups: Sendable {
     defer { closedir(stream) }
     return sequence(state: stream) { readdir($0) }.compactMap { entry in
       guard entry.pointee.d_type == UInt8(DT_DIR) else { return nil }
-      let name = withUnsafeBytes(of: entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
+      let name = withUnsafeBytes(of: entry.pointee.d_name) { String(nulTerminated: $0) }
       return name.hasPrefix(".") ? nil : name
     }
   }

@@ -19,7 +19,7 @@ extension ContainerInfo {
     }
     // A task's process carries the container's id in `id`; 1.6 leaves `container_id` empty.
     for task in tasks { result[task.id, default: ContainerInfo(id: task.id, state: .lost)].take(task) }
-    return result.values.sorted { $0.id < $1.id }
+    return result.values.sorted(on: \.id)
   }
 
   private mutating func take(_ task: Containerd_V1_Types_Process) {

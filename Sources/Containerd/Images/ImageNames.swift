@@ -50,7 +50,7 @@ struct ImageNames: Sendable {
   /// Sorted by name.
   func all() async throws -> [Entry] {
     let images = try await client.unary("list images", client.images.list).images
-    return try images.map(Self.entry).sorted { $0.name < $1.name }
+    return try images.map(Self.entry).sorted(on: \.name)
   }
 
   func set(_ name: String, to target: Descriptor, from source: Source?, lease: String) async throws {

@@ -69,8 +69,7 @@ struct ImagePuller: Sendable {
   private func fetchLayers(_ layers: [Descriptor], _ reference: ImageReference, from client: RegistryClient, lease: String, meter: PullMeter)
     async throws
   {
-    var seen: Set<Digest> = []
-    var waiting = layers.filter { seen.insert($0.digest).inserted }[...]
+    var waiting = layers.distinct(by: \.digest)[...]
     let begun = NIOLockedValueBox<Set<Digest>>([])
     do {
       try await withThrowingTaskGroup(of: Void.self) { group in

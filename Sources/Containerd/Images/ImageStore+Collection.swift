@@ -15,7 +15,7 @@ extension ImageStore {
   /// - Parameter inUse: asked again after each removal, because tasks arrive meanwhile.
   package func collect(while needsSpace: @Sendable () -> Bool, inUse: @Sendable () async throws -> Set<String>) async throws {
     var kept = Self.normalize(try await inUse())
-    for entry in try await names.all().sorted(by: { $0.usedAt < $1.usedAt }) where needsSpace() && !kept.contains(entry.name) {
+    for entry in try await names.all().sorted(on: \.usedAt) where needsSpace() && !kept.contains(entry.name) {
       guard await !pulls.references.contains(entry.name), try await names.isPulled(entry) else { continue }
       _ = try await names.remove(entry.name, collect: true)
       logger.notice("image.collected", metadata: ["image": "\(entry.name)"])

@@ -66,7 +66,7 @@ package struct DockerCredentials: Sendable {
   private static func entry(in entries: [String: File.Entry], for registry: String) -> File.Entry? {
     let names = registry == "docker.io" ? hubNames : [registry]
     // In order, so that every process takes the same one.
-    let match = entries.sorted { $0.key < $1.key }.first { key, _ in
+    let match = entries.sorted(on: \.key).first { key, _ in
       let address = key.firstRange(of: "://").map { key[$0.upperBound...] } ?? Substring(key)
       let host = address.prefix { $0 != "/" }
       return names.contains(String(host)) && ["", "/", "/v1/", "/v2/"].contains(String(address.dropFirst(host.count)))

@@ -76,7 +76,7 @@ extension SpecBuilder {
       }
       wanted[type] = (limit.soft, limit.hard)
     }
-    return wanted.sorted { $0.key < $1.key }.map { type, limit in
+    return wanted.sorted(on: \.key).map { type, limit in
       let most = facts.hardLimits[type] ?? .max
       return .init(type: type, hard: min(limit.hard, most), soft: min(limit.soft, most))
     }

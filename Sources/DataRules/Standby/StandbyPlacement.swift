@@ -21,19 +21,18 @@ package struct StandbyPlacement {
     let node = start.lazy.compactMap(\.nodeID).first
     let movable = start.filter { $0.obstacleToStandby == nil }
     let group = graph.sameNode(as: movable, slot: user.map { ($0.service.id, $0.slot) })
-    var seen: Set<ServiceID> = []
     records = group.records.filter {
       $0.obstacleToStandby == nil && graph.outermost($0).id == $0.id && (node == nil || $0.nodeID ?? node == node)
     }
     users = group.users
-    services = group.users.map(\.service).filter { seen.insert($0.id).inserted }
+    services = group.users.map(\.service).distinct(by: \.id)
   }
 
   /// Nil until the data is first used.
   package var primary: NodeID? { records.lazy.compactMap(\.nodeID).first }
   /// What the user asked for.
   package var policy: StandbyPolicy? { StandbyPolicy.strictest(of: records.compactMap(\.standby)) }
-  private var workers: [ClusterNode] { view.nodes.filter(\.isWorker).sorted { $0.id < $1.id } }
+  private var workers: [ClusterNode] { view.nodes.filter(\.isWorker).sorted(on: \.id) }
 
   /// Why the node cannot take the data and its services now.
   package func obstacle(on id: NodeID) -> String? { lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes }

@@ -26,7 +26,7 @@ package struct StandbyPlanner {
     let view = transaction.view
     var settled: Set<VolumeID> = []
     var unmatched: [StandbyGroup] = []
-    for group in view.standbyGroups.sorted(by: { $0.id < $1.id }) where group.move == nil {
+    for group in view.standbyGroups.sorted(on: \.id) where group.move == nil {
       if group.promotion != nil || view.volumes(of: group).contains(where: { $0.transfer != nil }) {
         settled.formUnion(group.members.keys)
       } else if let kept = stranded(group, in: view) {
@@ -71,7 +71,7 @@ package struct StandbyPlanner {
     if left.isEmpty { return nil }
     var kept = group
     kept.members = group.members.filter { member in left.contains { $0.id == member.key } }
-    kept.policy = StandbyPolicy.strictest(of: left.sorted { $0.name < $1.name }.compactMap(\.standby)) ?? .init()
+    kept.policy = StandbyPolicy.strictest(of: left.sorted(on: \.name).compactMap(\.standby)) ?? .init()
     if group.policy.failover == .manual { kept.policy.failover = .manual }
     return kept
   }
@@ -117,7 +117,7 @@ package struct StandbyPlanner {
     of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
   ) -> [StandbyPlan] {
     let groups = view.standbyGroups.filter { $0.primary == node || $0.standbyNode == node }
-    return groups.sorted { $0.id < $1.id }.map { stored in
+    return groups.sorted(on: \.id).map { stored in
       let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)
       // With a key that no peer has, the node keeps its replica and accepts no connection.
       let key = opened ?? sent.first { $0.group.id == stored.id }?.key ?? SecretSealer.randomKey()

@@ -83,7 +83,7 @@ enum StandbyReview {
   private static func checkDeclarations(of user: DataGraph.User, in transaction: StoreTransaction) throws {
     let spec = user.service.spec
     let known = transaction.base.service(user.service.id)?.spec.standbys
-    for (target, policy) in spec.standbys.sorted(by: { $0.key < $1.key }) where known?[target] != policy {
+    for (target, policy) in spec.standbys.sorted(on: \.key) where known?[target] != policy {
       let record = user.uses.first { $0.target == target }?.record
       var obstacle = record.map(transaction.view.outermost)?.obstacleToStandby
       if let node = policy.node, transaction.view.node(node) == nil {

@@ -55,7 +55,7 @@ struct MeshPaths {
     let old = exchange(&plan, with: new)
     peers = new.peers.mapValues { peer in old.peers[peer.id]?.publicKey == peer.publicKey ? peers[peer.id] ?? Peer() : Peer() }
     var actions: [Action] = []
-    for (id, peer) in new.peers.sorted(by: { $0.key < $1.key }) {
+    for (id, peer) in new.peers.sorted(on: \.key) {
       guard let before = old.peers[id]?.port, before != peer.port else { continue }
       if surroundings.remembered[id]?.port == Int(before) { surroundings.remembered[id]?.port = Int(peer.port) }
       // Any other port is a NAT's, or the peer's packets have moved the endpoint already.
@@ -98,7 +98,7 @@ struct MeshPaths {
     let wanted = peers.keys.filter { isWanted($0, now: now) }
     let spread = Duration.seconds(max(1, wanted.count / Self.probesPerSecond))
     var actions: [Action] = []
-    for (id, reading) in readings.sorted(by: { $0.key < $1.key }) {
+    for (id, reading) in readings.sorted(on: \.key) {
       guard var peer = peers[id], let description = plan.peers[id] else { continue }
       let isWanted = isWanted(id, now: now)
       let isNew = isWanted && peer.wantedSince == nil

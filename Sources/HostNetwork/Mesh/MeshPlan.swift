@@ -49,7 +49,7 @@ package struct MeshPlan: Equatable, Sendable {
 
   /// The peer's endpoint through each other relay. Low lanes come first: a relay of 0.2.0 uses no others.
   func relayedEndpoints(of peer: MeshPeer) -> [(relay: NodeID, endpoint: HostPort)] {
-    relays.sorted { $0.key < $1.key }.filter { $0.value.id != peer.id }.map { lane, relay in
+    relays.sorted(on: \.key).filter { $0.value.id != peer.id }.map { lane, relay in
       (relay.id, HostPort(host: range.address(of: peer.firstBlock, inLane: lane).description, port: Int(peer.port)))
     }
   }
@@ -77,7 +77,6 @@ struct MeshSurroundings: Equatable {
     let usable = hosts.filter { !addresses.contains($0) && !$0.hasPrefix("127.") && $0 != "::1" }
     let near = usable.filter { host in IPv4Address(host).map { address in subnets.contains { $0.contains(address) } } ?? false }
     let all = (near + usable).map { HostPort(host: $0, port: Int(peer.port)) }
-    var seen: Set<HostPort> = []
-    return Array((all.prefix(near.count) + [remembered[peer.id]].compactMap(\.self) + all).filter { seen.insert($0).inserted }.prefix(6))
+    return Array((all.prefix(near.count) + [remembered[peer.id]].compactMap(\.self) + all).distinct(by: \.self).prefix(6))
   }
 }

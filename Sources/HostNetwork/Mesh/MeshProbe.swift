@@ -47,7 +47,7 @@ struct ProbePacket: Equatable {
     if let tasks = probe.tasks {
       bytes.append(1)
       bytes += Self.encode(tasks.draining) + Self.encode(Set(tasks.owners.keys))
-      for (_, tag) in tasks.owners.sorted(by: { $0.key < $1.key }) { bytes += tag.bigEndian.nativeBytes }
+      for (_, tag) in tasks.owners.sorted(on: \.key) { bytes += tag.bigEndian.nativeBytes }
     }
     bytes += [UInt8](repeating: 0, count: max(0, size - Self.ipHeaderSize - bytes.count))
     bytes.replaceSubrange(2..<4, with: Self.checksum(bytes).bigEndian.nativeBytes)
@@ -56,7 +56,7 @@ struct ProbePacket: Equatable {
 
   /// The number of /24 blocks, and for each its first three bytes, a count, and the addresses' last bytes.
   private static func encode(_ addresses: Set<IPv4Address>) -> [UInt8] {
-    let blocks = Dictionary(grouping: addresses.sorted(), by: { $0.rawValue >> 8 }).sorted { $0.key < $1.key }.prefix(255)
+    let blocks = Dictionary(grouping: addresses.sorted(), by: { $0.rawValue >> 8 }).sorted(on: \.key).prefix(255)
     var bytes = [UInt8(blocks.count)]
     for (_, members) in blocks {
       bytes += members[0].bytes.prefix(3) + [UInt8(clamping: members.count)]

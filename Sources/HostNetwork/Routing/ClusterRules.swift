@@ -161,7 +161,7 @@ struct ClusterRules {
   }
 
   private func commands(_ verb: String, _ elements: [Element]) -> String {
-    Dictionary(grouping: elements, by: \.set).sorted { $0.key < $1.key }.map { set, elements in
+    Dictionary(grouping: elements, by: \.set).sorted(on: \.key).map { set, elements in
       let texts = elements.map { element in element.value.map { "\(element.key) : \($0)" } ?? element.key }
       return "\(verb) element ip \(table) \(set) { \(texts.sorted().joined(separator: ", ")) }\n"
     }.joined()

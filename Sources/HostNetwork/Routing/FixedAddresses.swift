@@ -20,7 +20,7 @@ struct FixedAddresses: Equatable {
 
   /// Two services may claim one address, as after an automatic rollback. The same one wins on every node.
   init(_ routes: [ServiceID: ServiceRoute] = [:]) {
-    for (_, route) in routes.sorted(by: { $0.key < $1.key }) {
+    for (_, route) in routes.sorted(on: \.key) {
       guard let record = route.record else { continue }
       let tasks = route.endpoints.filter { !$0.hasHostNetwork }
       // Without a task the virtual IP refuses the connection, which would otherwise take the node's default route.

@@ -17,7 +17,7 @@ package enum CertificateQueries {
   static func certificateRecords(sealer: SecretSealer, in view: StoreView) -> [IngressRecord] {
     let coverage = CertificateCoverage(view.certificates)
     var records: [IngressRecord] = view.acmeAccounts.map { .account(thumbprint: $0.thumbprint) }
-    for certificate in view.certificates.filter(coverage.isServed).sorted(by: { $0.id < $1.id }) {
+    for certificate in view.certificates.filter(coverage.isServed).sorted(on: \.id) {
       guard let issued = certificate.issued, let key = try? sealer.keys().open(issued.sealedKey, for: .certificateKey)
       else { continue }
       let text = String(decoding: key, as: UTF8.self)

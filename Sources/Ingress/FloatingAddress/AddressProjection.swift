@@ -17,7 +17,7 @@ package enum AddressProjection {
 
   /// The nodes that are up and report this state for the current address, sorted.
   package static func addressNodes(_ state: AddressStatus.State, in view: StoreView) -> [ClusterNode] {
-    view.nodes.filter { $0.state == .ready && addressState(of: $0, in: view) == state }.sorted { $0.id < $1.id }
+    view.nodes.filter { $0.state == .ready && addressState(of: $0, in: view) == state }.sorted(on: \.id)
   }
 
   package static func addressState(of node: ClusterNode, in view: StoreView) -> AddressStatus.State? {

@@ -36,7 +36,7 @@ package struct IngressHost: Hashable, Sendable {
         hosts[host.id, default: host].merge(host)
       }
     }
-    return hosts.values.sorted { $0.id < $1.id }
+    return hosts.values.sorted(on: \.id)
   }
 
   /// Several routers of a service may have one host name.

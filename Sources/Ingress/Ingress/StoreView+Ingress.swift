@@ -43,7 +43,7 @@ extension StoreView {
         labels?.keepRouters(for: https)
       }
       return labels == nil && https.isEmpty ? nil : PublishedService(service, labels: labels, in: self)
-    }.sorted { $0.name < $1.name }
+    }.sorted(on: \.name)
   }
 
   /// For the name of each service with labels, that of a user's Traefik which reaches it. Empty without the ingress.
@@ -95,7 +95,7 @@ extension StoreView {
   package func workers(matching constraints: [String]) -> [ClusterNode] {
     let parsed = constraints.compactMap { try? Constraint(parsing: $0) }
     return nodes.filter { node in node.isWorker && parsed.allSatisfy { $0.matches(node) } }
-      .sorted { $0.id < $1.id }
+      .sorted(on: \.id)
   }
 }
 

@@ -19,7 +19,7 @@ package enum AddressRules {
     let view = transaction.view
     guard let range = view.cluster?.range else { return }
     var allocator = AddressAllocator(range: range, nodes: view.nodes)
-    for stored in view.nodes.sorted(by: { $0.id < $1.id }) {
+    for stored in view.nodes.sorted(on: \.id) {
       var node = stored
       allocator.admit(&node)
       if node.blocks != stored.blocks || node.relayLane != stored.relayLane { try transaction.put(node) }

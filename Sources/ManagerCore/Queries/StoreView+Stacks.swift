@@ -17,7 +17,7 @@ extension StoreView {
 
   /// Sorted by name.
   package func services(ofStack name: String) -> [ClusterService] {
-    services.filter { $0.spec.stack == name }.sorted { $0.spec.name < $1.spec.name }
+    services.filter { $0.spec.stack == name }.sorted(on: \.spec.name)
   }
 
   /// Those of its slots that are meant to run.

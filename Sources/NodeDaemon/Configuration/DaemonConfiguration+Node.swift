@@ -30,6 +30,6 @@ extension DaemonConfiguration {
   private static var machineMemory: Int64 { Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE))) }
 
   private static func text<Field>(_ field: inout Field) -> String {
-    withUnsafeBytes(of: &field) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
+    withUnsafeBytes(of: &field) { String(nulTerminated: $0) }
   }
 }

@@ -115,7 +115,7 @@ struct DaemonConfiguration: Sendable {
   static func hostname() -> String {
     var buffer = [CChar](repeating: 0, count: 256)
     guard gethostname(&buffer, buffer.count - 1) == 0 else { return "localhost" }
-    let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    let name = String(nulTerminated: buffer)
     return name.isEmpty ? "localhost" : name
   }
 

@@ -78,7 +78,7 @@ extension DoctorRules {
   /// Never a warning: most clusters need none of them, and the other checks cover a second port that is in use.
   static func secondPorts(_ facts: DoctorFacts) -> DoctorCheck {
     let yields = facts.yieldedPorts.map { "\($0.port) is yielded to a task, \($0.secondPort) serves \($0.purpose)" }
-    let hints = facts.secondPortFilters.sorted { $0.key.secondPort < $1.key.secondPort }.map { port, filter in
+    let hints = facts.secondPortFilters.sorted(on: \.key.secondPort).map { port, filter in
       "to publish \(port.port) in a cluster: " + opening(filter, "\(port.transport)")
     }
     return .ok("second ports", ((yields.isEmpty ? ["no port is yielded"] : yields) + hints).joined(separator: "; "))

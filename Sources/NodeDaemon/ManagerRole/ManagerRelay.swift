@@ -56,7 +56,7 @@ struct ManagerRelay: Service {
       logger.warning("relay.failed", metadata: ["error": "\(error)"])
       return wasRelaying
     }
-    let peers = Dictionary(uniqueKeysWithValues: view.nodes.compactMap(MeshPeer.init).map { ($0.id, $0) })
+    let peers = view.nodes.compactMap(MeshPeer.init).indexed(by: \.id)
     await mesh.follow(MeshPlan(node: own.id, range: range, peers: peers, wanted: []))
     return true
   }

@@ -69,7 +69,7 @@ struct LastManager {
       for other in others { group.addTask { await answers(other) ? other : nil } }
       var found: [ClusterNode] = []
       for await node in group { if let node { found.append(node) } }
-      return found.sorted { $0.id < $1.id }
+      return found.sorted(on: \.id)
     }
     guard let first = reachable.first else { return }
     let names = reachable.map { "\($0.id) (\($0.raftAddress))" }.joined(separator: ", ")

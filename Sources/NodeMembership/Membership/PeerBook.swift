@@ -122,7 +122,7 @@ package final class PeerBook: Sendable {
   /// What the store says, which must not be older than what it said before. Returns when it is in the file.
   /// - Parameter former: managers of earlier groups.
   func update(from nodes: some Sequence<ClusterNode>, former: [Cluster.FormerManager] = []) {
-    let stored = nodes.compactMap(Entry.init).sorted { $0.member < $1.member }
+    let stored = nodes.compactMap(Entry.init).sorted(on: \.member)
     if stored.isEmpty { return }
     // A machine that has joined anew is not told any more what it was before.
     let former = former.filter { gone in !stored.contains { $0.raftAddress == gone.raftAddress } }

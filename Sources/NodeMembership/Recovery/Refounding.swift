@@ -38,7 +38,7 @@ package struct Refounding: Sendable, Equatable {
 
   /// The managers that it goes on without.
   package func givenUp(in view: StoreView) -> [ClusterNode] {
-    view.nodes.filter { $0.id != manager && $0.holdsLog }.sorted { $0.id < $1.id }
+    view.nodes.filter { $0.id != manager && $0.holdsLog }.sorted(on: \.id)
   }
 
   /// - Throws: `dataLoss` when the state is not that of a cluster.

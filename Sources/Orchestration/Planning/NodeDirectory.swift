@@ -5,7 +5,7 @@ package struct NodeDirectory {
   let nodes: [NodeID: ClusterNode]
 
   package init(_ nodes: some Sequence<ClusterNode>) {
-    self.nodes = Dictionary(nodes.map { ($0.id, $0) }) { first, _ in first }
+    self.nodes = nodes.indexed(by: \.id)
   }
 
   subscript(id: NodeID) -> ClusterNode? { nodes[id] }

@@ -29,7 +29,7 @@ package struct ServicePlanner {
     self.now = now
     self.newID = newID
     rules = PlacementRules(service.spec.task.placement)
-    before = Dictionary(tasks.map { ($0.id, $0) }) { first, _ in first }
+    before = tasks.indexed(by: \.id)
     self.tasks = before
   }
 

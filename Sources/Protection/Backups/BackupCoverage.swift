@@ -31,7 +31,7 @@ struct BackupCoverage {
   init(_ view: StoreView, on node: NodeID? = nil) {
     let volumes = view.volumes.filter { $0.hasData && $0.disposal == nil && (node == nil || $0.nodeID == node) }
     let uses = Self.uses(by: Set(volumes.compactMap(\.nodeID)).flatMap(view.tasks(onNode:)), in: view)
-    entries = volumes.sorted { $0.backupName < $1.backupName }.map { Self.entry(of: $0, uses[$0.id] ?? []) }
+    entries = volumes.sorted(on: \.backupName).map { Self.entry(of: $0, uses[$0.id] ?? []) }
     assignGroups(in: view)
   }
 
@@ -93,7 +93,7 @@ struct BackupCoverage {
 
   /// A group is named after its first member.
   private mutating func assignGroups(in view: StoreView) {
-    var records = Dictionary(uniqueKeysWithValues: view.volumes.map { ($0.id, $0) })
+    var records = view.volumes.indexed(by: \.id)
     // The stored policy may lag behind the services.
     for entry in entries { records[entry.item.volume.id]?.inheritedBackup = entry.inherited }
     lazy var graph = DataGraph(services: view.services, records: Array(records.values), nodes: view.nodes.map(\.id))

@@ -15,7 +15,7 @@ extension StoreView {
     if backupDestinations.isEmpty {
       throw WarrenError(.failedPrecondition, "there is no backup destination; add one with 'warren backup add'")
     }
-    return backupDestinations.sorted { $0.name < $1.name }
+    return backupDestinations.sorted(on: \.name)
   }
 
   /// The time of its newest good backup at any destination.
@@ -37,7 +37,7 @@ package enum BackupPlans {
   package static func backupPlans(of node: NodeID, sealer: SecretSealer, in view: StoreView) -> [BackupPlan] {
     guard !view.backupDestinations.isEmpty, view.featureLevel(of: node) >= .safeguards else { return [] }
     let coverage = BackupCoverage(view, on: node)
-    return view.backupDestinations.sorted { $0.id < $1.id }.compactMap { destination in
+    return view.backupDestinations.sorted(on: \.id).compactMap { destination in
       let items = coverage.covered(by: destination).map(\.item)
       return items.isEmpty ? nil : try? backupPlan(of: items, to: destination, sealer: sealer, in: view)
     }

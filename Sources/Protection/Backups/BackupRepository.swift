@@ -19,7 +19,7 @@ package struct BackupRepository: Sendable {
     try await context.restic(.cluster, of: destination).probe(writing: false)
     async let states = context.restic(.cluster, of: destination).snapshots()
     let volumes = try await context.restic(.volumes, of: destination).snapshots()
-    return (try await states + volumes).sorted { $0.time < $1.time }
+    return (try await states + volumes).sorted(on: \.time)
   }
 
   @discardableResult

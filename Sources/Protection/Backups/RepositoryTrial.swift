@@ -49,7 +49,7 @@ package struct RepositoryTrial: Sendable {
 
   private mutating func tryNodes(_ context: BackupContext) async throws {
     var reached: [NodeID: any BackupOperations] = [:]
-    for node in context.store.view.nodes.sorted(by: { $0.id < $1.id }) where node.id != context.node {
+    for node in context.store.view.nodes.sorted(on: \.id) where node.id != context.node {
       guard node.isWorker else {
         notes.append("not tried: manager \(node.id) runs no worker; it needs restic and the repository when it leads")
         continue

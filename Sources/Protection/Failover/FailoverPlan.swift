@@ -19,7 +19,7 @@ package struct FailoverPlan: Sendable {
   package init(_ group: StandbyGroup, in view: StoreView) throws(WarrenError) {
     if let obstacle = Self.obstacle(to: group, in: view) { throw Self.refusal(view.volumes(of: group), obstacle) }
     self.group = group
-    volumes = view.volumes(of: group).sorted { $0.name < $1.name }
+    volumes = view.volumes(of: group).sorted(on: \.name)
     target = group.standbyNode ?? group.primary
     isSwitchover = view.isReady(group.primary)
   }

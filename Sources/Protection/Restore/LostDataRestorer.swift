@@ -88,7 +88,7 @@ struct LostDataRestorer {
     let lost = view.volumes.filter { record in
       record.hold == .lost && !failed.contains { $0.object.name == record.name && $0.node == record.nodeID }
     }
-    return lost.sorted { $0.backupName < $1.backupName }
+    return lost.sorted(on: \.backupName)
   }
 
   /// - Returns: the warnings, with a `dataMissing` for each record that is still lost.

@@ -23,7 +23,7 @@ package struct RestoreSources: Sendable {
   package func list(for request: RestoreRequest, in view: StoreView) async throws -> Listing {
     let destinations =
       request.destination.isEmpty
-      ? view.backupDestinations.sorted { $0.name < $1.name } : [try view.findBackupDestination(request.destination)]
+      ? view.backupDestinations.sorted(on: \.name) : [try view.findBackupDestination(request.destination)]
     if destinations.isEmpty {
       throw WarrenError(.notFound, "the cluster has no backup destination; add the repository with 'warren backup add'")
     }

@@ -51,7 +51,7 @@ struct SnapshotChoice {
       if services.isEmpty || isMounted { found.append(record) }
     }
     var seen: Set<VolumeID> = []
-    return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted { $0.backupName < $1.backupName }
+    return found.filter { !$0.options.isShared && seen.insert($0.id).inserted }.sorted(on: \.backupName)
   }
 
   /// The newest snapshot of each. A moment of which only some were saved is passed over, if an earlier one is whole.
@@ -96,7 +96,7 @@ struct SnapshotChoice {
   }
 
   private func record(of snapshot: BackupSnapshot) -> ClusterVolume {
-    let stored = view.volumes.filter(snapshot.isOf).sorted { $0.id < $1.id }
+    let stored = view.volumes.filter(snapshot.isOf).sorted(on: \.id)
     if let record = stored.first(where: { $0.owner?.isCurrent == true }) ?? stored.first { return record }
     var record = ClusterVolume(id: .random(), name: snapshot.name)
     guard let saved = snapshot.volume else { return record }

@@ -16,7 +16,7 @@ package struct PortSurvey: Sendable {
   private let ask: Ask
 
   package init(nodes: [ClusterNode], ask: @escaping Ask) {
-    self.nodes = nodes.sorted { $0.id < $1.id }
+    self.nodes = nodes.sorted(on: \.id)
     self.ask = ask
   }
 
@@ -70,7 +70,7 @@ package struct PortSurvey: Sendable {
       }
       var all: [Answer] = []
       for await answer in group where !answer.unreached.isEmpty { all.append(answer) }
-      return all.sorted { $0.node < $1.node }
+      return all.sorted(on: \.node)
     }
   }
 

@@ -37,6 +37,6 @@ extension Deploy {
     let named = ids.compactMap(view.service).flatMap { $0.volumeNames(ofSlot: 1) }
       .compactMap(scratch.view.volume(named:))
     let volumes = Set(named + tasks.joined().flatMap(\.volumes).compactMap { scratch.view.volume($0.volumeID) })
-    return (volumes.sorted { $0.name < $1.name }, problems)
+    return (volumes.sorted(on: \.name), problems)
   }
 }

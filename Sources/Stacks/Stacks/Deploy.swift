@@ -111,8 +111,7 @@ package struct Deploy: Sendable {
     // The finding about a relative path says all that the one about its mount would.
     let told = Set(relative.findings.filter(\.isAboutData).map(\.object))
     outcome.findings.removeAll { [.dataKept, .dataNew].contains($0.kind) && told.contains($0.object) }
-    var seen: Set<Finding> = []
-    outcome.findings += relative.findings.filter { seen.insert($0).inserted }
+    outcome.findings += relative.findings.distinct(by: \.self)
     outcome.paths = relative.resolved
     try intent?.finish(&outcome, in: &transaction, now: context.now)
     return outcome

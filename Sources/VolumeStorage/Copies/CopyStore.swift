@@ -172,7 +172,7 @@ package final class CopyStore: Sendable {
   ) async throws {
     var group = try await ThreadCancellation.run { cancellation in
       let members = originals.compactMap { id, original in claims[id].map { KeptCopy(of: original, claim: $0) } }
-      return try GroupCopy(members.sorted { $0.original.name < $1.original.name }, cancellation)
+      return try GroupCopy(members.sorted(on: \.original.name), cancellation)
     }
     var last: Duration?
     for _ in 0..<Self.mostLivePasses where group.wasBehind {

@@ -44,7 +44,7 @@ struct SyncPlan {
     base = known ?? [:]
     let trees = [base, sync.files, cluster].map { $0.filter { sync.rule(for: $0.key) != .skip } }
     let units = Self.units(base: trees[0], local: trees[1], cluster: trees[2])
-    for (name, var unit) in units.sorted(by: { $0.key < $1.key }) {
+    for (name, var unit) in units.sorted(on: \.key) {
       if known == nil, !unit.isPlainDirectory {
         unit.base = unit.local.mapValues { _ in SyncedFile(.other) }
         base.merge(unit.base) { $1 }

@@ -34,7 +34,7 @@ package struct DrainProgress: Sendable {
   /// Why it is not over yet: what is to take the place of a task here finds none itself.
   package var reasons: [String] {
     let slots = Set(here.values.map(\.displayName))
-    return waiting.values.filter { slots.contains($0.displayName) }.sorted { $0.displayName < $1.displayName }.map {
+    return waiting.values.filter { slots.contains($0.displayName) }.sorted(on: \.displayName).map {
       "\($0.displayName) \($0.status.words)"
     }
   }

@@ -34,14 +34,14 @@ package struct UsageMeter {
         return task
       }
     case .service:
-      return Dictionary(grouping: tasks, by: \.service).sorted { $0.key < $1.key }.map { service, tasks in
+      return Dictionary(grouping: tasks, by: \.service).sorted(on: \.key).map { service, tasks in
         var sum = Self.sum(tasks)
         (sum.name, sum.service, sum.stack) = (service, service, tasks.first?.stack ?? "")
         return sum
       }
     case .node:
       let byNode = Dictionary(grouping: tasks, by: \.nodeID)
-      return rows.filter { $0.taskID.isEmpty && (services == nil || byNode[$0.nodeID] != nil) }.sorted { $0.nodeID < $1.nodeID }.map { machine in
+      return rows.filter { $0.taskID.isEmpty && (services == nil || byNode[$0.nodeID] != nil) }.sorted(on: \.nodeID).map { machine in
         var sum = Self.sum(byNode[machine.nodeID] ?? [])
         (sum.name, sum.nodeID) = (machine.nodeID, machine.nodeID)
         guard services == nil else { return sum }

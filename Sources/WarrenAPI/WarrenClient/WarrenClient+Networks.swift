@@ -21,6 +21,6 @@ extension WarrenClient {
       networks += page.networks
       request.page.token = page.nextPageToken
     } while !request.page.token.isEmpty
-    return networks.sorted { $0.name < $1.name }
+    return networks.sorted(on: \.name)
   }
 }

@@ -28,7 +28,7 @@ extension WarrenClient {
       secrets += page.secrets
       request.page.token = page.nextPageToken
     } while !request.page.token.isEmpty
-    return secrets.sorted { $0.name < $1.name }
+    return secrets.sorted(on: \.name)
   }
 
   package func deleteSecret(

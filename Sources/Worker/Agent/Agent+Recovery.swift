@@ -37,7 +37,7 @@ extension Agent {
   /// The journal's records, brought up to date by containers that are newer: it may have been lost, or be an older copy. A container
   /// carries its task, so neither a manager nor a restart is needed for it.
   static func complete(_ journaled: [TaskRecord], by found: [RuntimeContainer]) -> [TaskRecord] {
-    var records = Dictionary(journaled.map { ($0.task.id, $0) }, uniquingKeysWith: { first, _ in first })
+    var records = journaled.indexed(by: \.task.id)
     for container in found {
       guard let origin = container.origin else { continue }
       if let known = records[origin.task.id], known.attempt >= origin.attempt || known.status.state.isTerminal { continue }
@@ -48,7 +48,7 @@ extension Agent {
       }
       records[origin.task.id] = record
     }
-    return records.values.sorted { $0.task.id < $1.task.id }
+    return records.values.sorted(on: \.task.id)
   }
 
   /// Looks for leftovers whenever the engine is back and every now and then: a removal may have been cut short, and others may have

@@ -14,7 +14,7 @@ struct TraefikConfiguration {
   private var certificates: [ProxyCertificate] = []
 
   init(_ records: some Sequence<IngressRecord>) {
-    for record in records.sorted(by: { $0.id < $1.id }) {
+    for record in records.sorted(on: \.id) {
       if case .route(let route) = record { routes.append(route) }
       if case .certificate(let certificate) = record { certificates.append(certificate) }
     }

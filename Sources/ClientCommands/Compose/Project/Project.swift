@@ -45,7 +45,7 @@ struct Project: Sendable {
     -> [Warren_V1_Service]
   {
     let all = try await client.allServices(options.callOptions).filter { $0.stack == name }
-      .sorted { $0.spec.name < $1.spec.name }
+      .sorted(on: \.spec.name)
     if named.isEmpty, withOrphans || outline == nil { return all }
     if outline == nil { try Self.require(named, among: all.map { key($0.spec.name) }) }
     let chosen = outline == nil ? Set(named) : try keys(named)

@@ -27,7 +27,7 @@ enum RecordFormat {
     case .numberValue(let number): return "\(Int64(number))"
     case .listValue(let list): return "[\(try list.values.map(json).joined(separator: ","))]"
     case .structValue(let record):
-      let fields = try record.fields.sorted { $0.key < $1.key }.map { "\"\($0.key)\":\(try json($0.value))" }
+      let fields = try record.fields.sorted(on: \.key).map { "\"\($0.key)\":\(try json($0.value))" }
       return "{\(fields.joined(separator: ","))}"
     default: return try Output.json(value)
     }

@@ -20,14 +20,12 @@ struct TarHeader: Hashable, Sendable {
     size = try Self.number(block[124..<136])
     guard size >= 0 else { throw TarReader.damaged("a size is negative") }
     type = block[156] == 0 ? UInt8(ascii: "0") : block[156]
-    link = Self.text(block[157..<257])
-    let name = Self.text(block[0..<100])
+    link = String(nulTerminated: block[157..<257])
+    let name = String(nulTerminated: block[0..<100])
     let isPOSIX = block[257..<263].elementsEqual("ustar\0".utf8)
-    let prefix = isPOSIX ? Self.text(block[345..<500]) : ""
+    let prefix = isPOSIX ? String(nulTerminated: block[345..<500]) : ""
     path = prefix.isEmpty ? name : "\(prefix)/\(name)"
   }
-
-  private static func text(_ field: ArraySlice<UInt8>) -> String { String(decoding: field.prefix { $0 != 0 }, as: UTF8.self) }
 
   /// Octal text, or a big-endian number if the highest bit is set.
   private static func number(_ field: ArraySlice<UInt8>) throws -> Int64 {

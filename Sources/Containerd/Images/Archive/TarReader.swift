@@ -130,7 +130,7 @@ actor TarReader {
   }
 
   private func longName(_ header: TarHeader) async throws -> String {
-    String(decoding: try await record(header).prefix { $0 != 0 }, as: UTF8.self)
+    String(nulTerminated: try await record(header))
   }
 
   private func record(_ header: TarHeader) async throws -> [UInt8] {
