@@ -95,7 +95,7 @@ package enum CatalogRecord: Hashable, Sendable, Identifiable {
     copy.address = IPv4Address(task.status.address) ?? task.address
     copy.spec.container.hostname = task.nodeID.map(task.hostname) ?? ""
     var state = task.status.state
-    if state == .running { state = task.desiredState != .running ? .stopping : task.status.isServing ? .running : .starting }
+    if state == .running { state = !task.isMeantToRun ? .stopping : task.status.isServing ? .running : .starting }
     copy.status = TaskStatus(state: state, attempt: task.status.attempt, since: task.status.since)
     copy.status.exposedPorts = task.status.exposedPorts
     self = .task(copy)

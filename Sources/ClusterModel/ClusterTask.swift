@@ -74,6 +74,8 @@ package struct ClusterTask: Hashable, Sendable, Identifiable {
   /// What says when it is ready; nil when it is as soon as it runs.
   package var readinessCheck: HealthCheck? { spec.readiness ?? imageCheck }
 
+  package var isMeantToRun: Bool { desiredState == .running }
+
   /// The image's own check, where it counts: as both, when the service has neither.
   package var imageCheck: HealthCheck? {
     guard spec.readiness == nil, spec.liveness == nil, !spec.ignoresImageHealth else { return nil }

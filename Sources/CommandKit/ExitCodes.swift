@@ -56,7 +56,7 @@ package enum ExitCodes {
   }
 
   private static func flat(_ text: String, hiding length: Int = 41) -> String {
-    withoutTokens(TextTable.singleLine(text).split(separator: " ", omittingEmptySubsequences: true).joined(separator: " "), from: length)
+    withoutTokens(TextTable.singleLine(text).split(separator: " ").joined(separator: " "), from: length)
   }
 
   /// A join token that was given in the wrong place, or copied badly, is not shown. It looks like a digest but for what stands before that.

@@ -53,7 +53,7 @@ struct DockerDocuments {
       return DockerDocument(
         id: service.id.rawValue, name: spec.name, labels: spec.labels, attributes: ["mode": [replicas == nil ? "global" : "replicated"]]
       ) {
-        let wanted = (tasks[service.id] ?? []).filter { $0.desiredState == .running }
+        let wanted = (tasks[service.id] ?? []).filter(\.isMeantToRun)
         let endpoint: [String: Any] = ["Mode": spec.task.isRoundRobin ? "dnsrr" : "vip", "Ports": spec.task.ports.map(Self.port)]
         let own = spec.task.memberships.compactMap { networks[$0.name] }
         let addresses = own.compactMap { network in service.virtualIP.map { ["NetworkID": network.id.rawValue, "Addr": "\($0)/32"] } }
@@ -75,7 +75,7 @@ struct DockerDocuments {
   var tasks: [DockerDocument] {
     let networks = networksByName
     return catalog.tasks.map { task in
-      let desired = task.desiredState == .running && !task.status.state.isTerminal ? "running" : "shutdown"
+      let desired = task.isMeantToRun && !task.status.state.isTerminal ? "running" : "shutdown"
       let node = task.nodeID?.rawValue ?? ""
       let attributes = [
         "service": [task.serviceID.rawValue, task.serviceName], "desired-state": [desired],

@@ -53,7 +53,7 @@ extension ManagerAPI {
         .failedPrecondition, "task \(task.displayName) is not running; it is \(task.status.state)\(why); see: warren task inspect \(task.id)")
     }
     let service = try view.findService(start.service)
-    let running = view.tasks(ofService: service.id).filter { $0.status.state == .running && $0.desiredState == .running }
+    let running = view.tasks(ofService: service.id).filter { $0.status.state == .running && $0.isMeantToRun }
     let reached = running.filter { $0.nodeID.map(canReach) ?? false }
     guard let task = (reached.isEmpty ? running : reached).min(by: { $0.listingKey < $1.listingKey }) else {
       throw WarrenError(

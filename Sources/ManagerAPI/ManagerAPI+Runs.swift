@@ -59,7 +59,7 @@ extension ManagerAPI {
         throw WarrenError(.invalidArgument, "the call does not begin with start; it names the task; send it first")
       }
       let task = try await currentView().findTask(start.task)
-      guard task.run?.isAttached == true, task.desiredState == .running, let nodeID = task.nodeID else {
+      guard task.run?.isAttached == true, task.isMeantToRun, let nodeID = task.nodeID else {
         throw WarrenError(
           .failedPrecondition, "\(task.displayName) does not wait for a client; see: warren task inspect \(task.id)")
       }

@@ -23,7 +23,7 @@ extension ManagerAPI {
       let isJobs = { (task: ClusterTask) in
         task.run?.isJob == true && view.service(task.serviceID)?.spec.schedule != nil
       }
-      tasks.removeAll { $0.desiredState != .running && !(request.nodeID.isEmpty && isJobs($0)) }
+      tasks.removeAll { !$0.isMeantToRun && !(request.nodeID.isEmpty && isJobs($0)) }
     }
     let (page, next) = try Pager(request.page).page(tasks, by: \.listingKey, wire: { $0.answer(in: view) })
     return .with {

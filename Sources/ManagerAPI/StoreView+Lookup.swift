@@ -25,7 +25,7 @@ extension StoreView {
   }
 
   func tally(of service: ClusterService) -> (running: Int, desired: Int) {
-    let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running }
+    let wanted = tasks(ofService: service.id).filter(\.isMeantToRun)
     let desired: Int =
       switch service.spec.mode {
       case _ where service.deleting || service.spec.schedule != nil: 0
@@ -39,7 +39,7 @@ extension StoreView {
 
   /// How many of its slots have come to the revision of the last rollout, or of the service when there was none.
   func updated(of service: ClusterService) -> Int {
-    let wanted = tasks(ofService: service.id).filter { $0.desiredState == .running && $0.revision == service.revision }
+    let wanted = tasks(ofService: service.id).filter { $0.isMeantToRun && $0.revision == service.revision }
     return wanted.count { service.rollout == nil || $0.provenAt != nil }
   }
 }

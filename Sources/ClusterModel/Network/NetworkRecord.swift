@@ -120,7 +120,7 @@ package struct TaskEndpoint: Hashable, Sendable, Identifiable {
     networks = task.spec.memberships.map(\.name).sorted()
     hasOwnDNS = !task.spec.container.options.dns.isEmpty
     meshPorts = task.spec.ports.filter(\.isMesh)
-    state = task.desiredState != .running ? .stopping : task.isOnBridge ? .onBridge : task.status.isServing ? .serving : .notReady
+    state = !task.isMeantToRun ? .stopping : task.isOnBridge ? .onBridge : task.status.isServing ? .serving : .notReady
     isInStack = task.spec.container.labels[ServiceSpec.stackLabel]?.isEmpty == false
     isRunning = isInStack && task.status.state == .running
     isStandby = isInStack && task.isStandby

@@ -47,7 +47,7 @@ enum NodeConditions {
     }
     if let broken = brokenPaths(of: node, in: view) { found.append(broken) }
     for index in found.indices {
-      let running = view.tasks(onNode: node.id).filter { $0.desiredState == .running }
+      let running = view.tasks(onNode: node.id).filter(\.isMeantToRun)
       found[index].services = Set(running.map(\.serviceName)).sorted()
     }
     return found

@@ -25,7 +25,7 @@ struct ServiceConditions {
     self.service = service
     view = inputs.view
     now = inputs.now
-    let all = view.tasks(ofService: service.id).filter { $0.desiredState == .running && !inputs.view.isOnDownNode($0) }
+    let all = view.tasks(ofService: service.id).filter { $0.isMeantToRun && !inputs.view.isOnDownNode($0) }
     let served = Set(all.filter { $0.revision != service.revision && $0.status.isServing }.map(\.displayName))
     for task in all.sorted(by: { ($0.slot, $0.id) < ($1.slot, $1.id) }) {
       let isCandidate = task.revision == service.revision && served.contains(task.displayName)

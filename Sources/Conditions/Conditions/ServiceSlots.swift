@@ -25,7 +25,7 @@ struct ServiceSlots {
   }
 
   private mutating func add(_ history: [ClusterTask], in view: StoreView) {
-    let wanted = history.filter { $0.desiredState == .running }
+    let wanted = history.filter(\.isMeantToRun)
     guard let task = wanted.last else { return }
     desired += 1
     let isFilled = wanted.contains {

@@ -59,7 +59,7 @@ package struct StandbyPlacement {
   package func shortage(on node: ClusterNode) -> String? {
     let own = Set(services.map(\.id))
     let others = view.tasks(onNode: node.id).filter {
-      !own.contains($0.serviceID) && $0.run == nil && $0.desiredState == .running && !$0.status.state.isTerminal
+      !own.contains($0.serviceID) && $0.run == nil && $0.isMeantToRun && !$0.status.state.isTerminal
     }
     let ports = PortIndex(services.flatMap(\.spec.task.ports).filter { !$0.isMesh })
     for task in others {

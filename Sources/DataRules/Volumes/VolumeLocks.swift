@@ -91,7 +91,7 @@ package enum VolumeLocks {
   }
 
   static func run(using volumes: [ClusterVolume], in view: StoreView) -> ClusterTask? {
-    view.tasks(using: volumes).first { $0.run != nil && $0.desiredState == .running }
+    view.tasks(using: volumes).first { $0.run != nil && $0.isMeantToRun }
   }
 
   package static func requireNoRun(

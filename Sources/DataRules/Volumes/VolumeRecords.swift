@@ -131,7 +131,7 @@ package enum VolumeRecords {
   }
 
   package static func stop(_ tasks: [ClusterTask], now: Timestamp, in transaction: inout StoreTransaction) throws {
-    for var task in tasks where task.desiredState == .running {
+    for var task in tasks where task.isMeantToRun {
       (task.desiredState, task.retiredAt) = (.shutdown, now)
       try transaction.put(task)
     }

@@ -64,7 +64,7 @@ extension StoreView {
     volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
       || operations.contains { !$0.isFinished && $0.copies.contains { $0.dataID == data } }
       || tasks(onNode: node).contains {
-        !$0.status.state.isTerminal && $0.uses(data: data) && (countsStoppingTasks || $0.desiredState == .running)
+        !$0.status.state.isTerminal && $0.uses(data: data) && (countsStoppingTasks || $0.isMeantToRun)
       }
   }
 }
@@ -130,7 +130,7 @@ package enum VolumeUsage {
     let names = view.volumes.filter { $0.nodeID == node.id }.map(\.name)
     let list = names.abridged(to: 50)
     let pinned = view.tasks(onNode: node.id).filter {
-      $0.staysDuringDrain && $0.desiredState == .running && !$0.status.state.isTerminal
+      $0.staysDuringDrain && $0.isMeantToRun && !$0.status.state.isTerminal
     }
     if !force, node.state == .ready, let task = pinned.map(\.displayName).min() {
       throw WarrenError(
@@ -164,7 +164,7 @@ package enum VolumeUsage {
       view.supports(.volumes)
     else { return [] }
     var changed: [ClusterVolume] = []
-    let isSlots = task.desiredState == .running && report.state == .running
+    let isSlots = task.isMeantToRun && report.state == .running
     for binding in task.allVolumes(imageVolumes: report.bounded.anonymousVolumes) {
       let stored = view.volume(binding.volumeID)
       let isNew =

@@ -40,10 +40,10 @@ package enum CatalogProjection {
   /// Whether a proxy may still send to a task that is to stop, and has another to send to instead. Proxies choose services by label.
   static func lingers(_ task: ClusterTask, reach: IngressReach, in view: StoreView) -> Bool {
     if task.run != nil { return false }
-    guard task.desiredState != .running, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,
+    guard !task.isMeantToRun, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,
       reach.contains(task.serviceID)
         || labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
-      view.tasks(ofService: task.serviceID).contains(where: { $0.desiredState == .running && $0.status.isServing })
+      view.tasks(ofService: task.serviceID).contains(where: { $0.isMeantToRun && $0.status.isServing })
     else { return false }
     // The ingress stops sending at once, but its open requests need time to end.
     if reach.contains(task.serviceID) { return true }

@@ -13,7 +13,7 @@ struct ListeningSocket: Hashable {
   /// - Parameter table: the file's text; lines that are not understood are passed over.
   static func parse(_ table: String, transport: PublishedPort.TransportProtocol) -> [ListeningSocket] {
     table.split(separator: "\n").dropFirst().compactMap { line in
-      let fields = line.split(separator: " ", omittingEmptySubsequences: true)
+      let fields = line.split(separator: " ")
       guard fields.count > 9, let inode = UInt64(fields[9]) else { return nil }
       // 0A is TCP_LISTEN; an unconnected UDP socket is in state 07.
       guard fields[3] == (transport == .tcp ? "0A" : "07") else { return nil }

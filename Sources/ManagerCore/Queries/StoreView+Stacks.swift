@@ -22,7 +22,7 @@ extension StoreView {
 
   /// Those of its slots that are meant to run.
   package func wantedTasks(of service: ClusterService) -> [ClusterTask] {
-    tasks(ofService: service.id).filter { $0.desiredState == .running }
+    tasks(ofService: service.id).filter(\.isMeantToRun)
   }
 
   /// Those of its slots that have a node and have not ended.

@@ -49,7 +49,7 @@ package enum SecretUsage {
   /// The templates of other revisions whose tasks are still meant to run.
   private static func liveTemplates(of service: ClusterService, in view: StoreView) -> [TaskSpec] {
     view.tasksAndRuns(ofService: service.id)
-      .filter { $0.revision != service.revision && $0.desiredState == .running && !$0.status.state.isTerminal }.map(\.spec)
+      .filter { $0.revision != service.revision && $0.isMeantToRun && !$0.status.state.isTerminal }.map(\.spec)
   }
 
   /// The names of the certificates whose DNS provider needs the secret.

@@ -25,7 +25,7 @@ package struct MembershipRules {
     let isMember = node.memberID != 0
     let notes = isMember ? try withoutManager(node, force: force, doing: "removing") : []
     if force { return notes }
-    let tasks = view.tasks(onNode: node.id).count { $0.isPlaced && $0.desiredState == .running && !$0.status.state.isTerminal }
+    let tasks = view.tasks(onNode: node.id).count { $0.isPlaced && $0.isMeantToRun && !$0.status.state.isTerminal }
     if node.state == .ready, tasks > 0 {
       throw WarrenError(
         .failedPrecondition,

@@ -28,7 +28,7 @@ package enum NodeRegistration {
     guard let arrived, arrived.state == .down else { return [] }
     let others = view.nodes.filter { $0.isWorker && $0.id != arrived.id }
     guard others.allSatisfy({ $0.state == .down }) else { return [] }
-    return others.filter { view.tasks(onNode: $0.id).contains { $0.desiredState == .running && $0.status.isUp } }.map { worker in
+    return others.filter { view.tasks(onNode: $0.id).contains { $0.isMeantToRun && $0.status.isUp } }.map { worker in
       var worker = worker
       worker.state = .ready
       worker.message = ""

@@ -82,7 +82,7 @@ package struct Refounding: Sendable, Equatable {
     // The image of a task that had not started may have a VOLUME.
     cluster.verifiesData =
       !view.volumes.isEmpty || view.services.contains { !$0.volumeSources.isEmpty }
-      || backup != nil && view.tasks.contains { $0.desiredState == .running && $0.status.state < .starting }
+      || backup != nil && view.tasks.contains { $0.isMeantToRun && $0.status.state < .starting }
     view.rewrite(cluster)
     endOperations(in: &view)
     forgetDueRuns(in: &view)

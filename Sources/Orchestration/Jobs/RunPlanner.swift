@@ -39,7 +39,7 @@ struct RunPlanner {
       planner.service.imageDigests[task.revision] = task.status.imageDigest
     }
     if service.deleting { return planner.retire(task, as: .remove) }
-    if task.desiredState != .running || task.status.state.isTerminal || hasToEnd(task, run) {
+    if !task.isMeantToRun || task.status.state.isTerminal || hasToEnd(task, run) {
       planner.retire(task, as: .shutdown)
     } else if !task.isPlaced, run.scheduledAt != nil, task.revision != service.revision {
       // The update may be what lets it find a node.

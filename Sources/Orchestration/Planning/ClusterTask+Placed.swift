@@ -8,7 +8,7 @@ extension ClusterTask {
   package var hasGivenUp: Bool { status.state == .complete || status.state == .failed }
 
   /// A job that has ended well: it keeps its slot, or another would do the same again.
-  package var isDone: Bool { status.state == .complete && desiredState == .running && slot > 0 && run == nil }
+  package var isDone: Bool { status.state == .complete && isMeantToRun && slot > 0 && run == nil }
 
   /// It serves, or has ended well and will not run again.
   package var hasStarted: Bool { status.isUp && !awaitsPostStart || status.state == .complete }

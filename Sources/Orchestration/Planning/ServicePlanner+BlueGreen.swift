@@ -71,7 +71,7 @@ extension ServicePlanner {
   private mutating func setAside(_ former: [ClusterTask], _ rollout: Rollout, hasSuccessor: Bool) {
     guard case .blueGreen(let keep) = rollout.strategy, let promotedAt = rollout.promotedAt else { return }
     let due = promotedAt + keep
-    for task in former where task.desiredState == .running {
+    for task in former where task.isMeantToRun {
       if !isUp(task) || (hasSuccessor && due <= now) {
         retire(task, as: .shutdown)
       } else {

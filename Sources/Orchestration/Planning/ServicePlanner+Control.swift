@@ -4,7 +4,7 @@ extension ServicePlanner {
   /// Passes a stop, start or restart on to the tasks. A stopped service gets no new ones.
   mutating func applyControl() {
     let control = service.appliedControl
-    for (id, task) in tasks where task.desiredState == .running && task.control != control {
+    for (id, task) in tasks where task.isMeantToRun && task.control != control {
       // An update replaces it; the old version must not run once more before that.
       if task.control.isStopped, task.revision != service.revision, service.rollout?.state == .running { continue }
       if control.isStopped, !task.isPlaced { retire(task, as: .remove) } else { tasks[id]?.control = control }

@@ -20,12 +20,12 @@ extension ServicePlanner {
         let staying = members.filter { service.isRolling && !$0.isStandby && rules(of: $0).allow(node) }
         moving += staying
         for task in members where !staying.contains(task) { retire(task, as: .shutdown) }
-      } else if node.state == .ready || members.contains(where: { $0.desiredState == .running }) {
+      } else if node.state == .ready || members.contains(where: { $0.isMeantToRun }) {
         slots.append(Slot(0, on: id, members: members))
       }
     }
     // Of nodes that match and are drained, one may be back soon.
-    let isStranded = slots.isEmpty && moving.contains { $0.desiredState == .running }
+    let isStranded = slots.isEmpty && moving.contains { $0.isMeantToRun }
     if isStranded, !nodes.nodes.values.contains(where: rules.match) { try? service.pauseRollout(because: "no node matches its constraints") }
     if !isStranded { advanceRollout(of: slots) }
     if !service.isRolling || service.rollout?.state == .promoted { for task in moving { retire(task, as: .shutdown) } }

@@ -28,7 +28,7 @@ extension ServicePlanner {
 
   /// Stops the downloads that no rollout needs. A rollout that is resumed then asks again.
   mutating func withdrawImageRequests() {
-    for (id, task) in tasks where task.desiredState == .running && task.nextImage != nil {
+    for (id, task) in tasks where task.isMeantToRun && task.nextImage != nil {
       if service.rollout?.state != .running || task.nextImage?.revision != service.revision {
         tasks[id]?.nextImage = nil
       }

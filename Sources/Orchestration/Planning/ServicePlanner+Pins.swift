@@ -14,7 +14,7 @@ extension ServicePlanner {
 
   /// When a service begins to pin its slots, they stay where they are. The scheduler pins new ones.
   mutating func pinSlots() {
-    let placed = tasks.values.filter { $0.desiredState == .running && $0.slot > 0 && $0.isPlaced }
+    let placed = tasks.values.filter { $0.isMeantToRun && $0.slot > 0 && $0.isPlaced }
     guard service.spec.task.pinsSlots else {
       if !service.pins.isEmpty, !service.isRolling { service.pins = [:] }
       return

@@ -31,12 +31,12 @@ extension ServicePlanner {
   }
 
   /// Of what the slot has now: how its earlier tasks ended says nothing.
-  private func restarts(_ members: [ClusterTask]) -> Int { members.filter { $0.desiredState == .running }.map(\.status.attempt).max() ?? 0 }
+  private func restarts(_ members: [ClusterTask]) -> Int { members.filter(\.isMeantToRun).map(\.status.attempt).max() ?? 0 }
 
   /// How much would be lost with the slot: nothing runs or it gave up, it has no place yet or its node is down, it is on its way, it
   /// runs.
   private func fitness(_ members: [ClusterTask]) -> Int {
-    members.filter { $0.desiredState == .running }.map { task in
+    members.filter(\.isMeantToRun).map { task in
       // What a node said before it went down says little.
       if task.isPlaced, let node = task.nodeID, !nodes.isUp(node), !task.status.state.isTerminal { return 1 }
       return switch task.status.state {

@@ -43,7 +43,7 @@ extension ServicePlanner {
   func isReplacedLast(by template: Template, _ others: [ClusterTask]) -> Bool {
     guard service.isRolling else { return false }
     return isStartFirst(replacing: others)
-      || others.contains { $0.desiredState == .running && $0.revision == template.number && !isLeavingNode($0) }
+      || others.contains { $0.isMeantToRun && $0.revision == template.number && !isLeavingNode($0) }
   }
 
   func isStartFirst(replacing tasks: [ClusterTask]) -> Bool {
@@ -58,10 +58,10 @@ extension ServicePlanner {
     guard service.isRolling, let rollout = service.rollout, !turn.contains(slot.key) else { return newTemplate }
     // What scaling took away is no part of the slot any more.
     let members = members(of: slot).filter { $0.desiredState != .remove }.sorted(by: Self.isRetiredLater)
-    let wanted = members.filter { $0.desiredState == .running }
+    let wanted = members.filter(\.isMeantToRun)
     if wanted.contains(where: { $0.revision == rollout.to }) { return newTemplate }
     // What stood by never was the slot's.
-    let ended = members.filter { $0.desiredState != .running && !$0.isStandby }
+    let ended = members.filter { !$0.isMeantToRun && !$0.isStandby }
     if wanted.isEmpty, let last = ended.first, isTaken(last, by: rollout) { return newTemplate }
     // Of two that another rollout left here, the one that serves.
     let stays = wanted.first { isUp($0) && !isLeavingNode($0) }
@@ -135,7 +135,7 @@ extension ServicePlanner {
   mutating func complete() {
     // What is let go with its slot or node has to be so in the store: a rollout that is over would not keep it, were it wanted again.
     let isLettingGo = before.values.contains {
-      $0.desiredState == .running && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
+      $0.isMeantToRun && $0.revision != service.revision && tasks[$0.id]?.desiredState != .running
     }
     if isLettingGo { return }
     service.rollout?.state = .completed
@@ -143,7 +143,7 @@ extension ServicePlanner {
   }
 
   func members(of slot: Slot) -> [ClusterTask] { slot.members.compactMap { tasks[$0.id] } }
-  func current(_ slot: Slot) -> [ClusterTask] { members(of: slot).filter { $0.desiredState == .running } }
+  func current(_ slot: Slot) -> [ClusterTask] { members(of: slot).filter(\.isMeantToRun) }
 
   private mutating func prove(_ slot: Slot) {
     for var task in current(slot) where task.revision == service.revision && task.provenAt == nil {
@@ -220,7 +220,7 @@ extension ServicePlanner {
     if service.spec.stack != nil, task.imageCheck != nil || task.spec.liveness?.waitsForFirstSuccess == true {
       // A Compose check says itself how long to wait. Where no old task serves, a pause would protect nothing, and
       // would only fail the deploy of a database that is still importing.
-      let hasFallback = tasks.values.contains { $0.desiredState == .running && $0.revision != task.revision }
+      let hasFallback = tasks.values.contains { $0.isMeantToRun && $0.revision != task.revision }
       return task.status.health?.state == .unhealthy && (hasFallback || service.rolloutPolicy.failureAction != .pause)
     }
     // Without a check it is not ready only because it has exited, and its next report decides.
@@ -258,7 +258,7 @@ extension ServicePlanner {
   private func isWithoutPlace(_ slot: Slot) -> Bool {
     if isAway(slot) { return true }
     let wanted = current(slot).filter { $0.nodeID.map(nodes.isUp) ?? true }
-    let last = members(of: slot).filter { $0.desiredState != .running }.min(by: Self.isRetiredLater)
+    let last = members(of: slot).filter { !$0.isMeantToRun }.min(by: Self.isRetiredLater)
     return !wanted.isEmpty && wanted.allSatisfy { $0.status.state == .pending } && (last?.supersededBy ?? 0) == 0
   }
 
@@ -267,7 +267,7 @@ extension ServicePlanner {
     let room = min(atOnce - slots.filter { $0.1 == .underWay }.count, most)
     if room <= 0 || isHeld { return }
     let policy = service.rolloutPolicy
-    let lastProof = tasks.values.filter { $0.desiredState == .running && $0.revision == service.revision }.compactMap(\.provenAt).max()
+    let lastProof = tasks.values.filter { $0.isMeantToRun && $0.revision == service.revision }.compactMap(\.provenAt).max()
     if policy.delay > .zero, let lastProof, let rollout = service.rollout, lastProof >= rollout.startedAt, lastProof + policy.delay > now {
       let due = lastProof + policy.delay
       wakeAt = min(wakeAt ?? due, due)

@@ -42,8 +42,8 @@ package struct ServicePlanner {
     planner.pinImages()
     planner.withdrawImageRequests()
     planner.pinSlots()
-    for task in tasks where task.desiredState == .running { planner.tasks[task.id]?.startsAfter = service.spec.startsAfter }
-    for task in tasks where task.desiredState != .running { planner.retire(task, as: task.desiredState) }
+    for task in tasks where task.isMeantToRun { planner.tasks[task.id]?.startsAfter = service.spec.startsAfter }
+    for task in tasks where !task.isMeantToRun { planner.retire(task, as: task.desiredState) }
     if service.deleting {
       for task in tasks { planner.retire(task, as: .remove) }
     } else if service.spec.schedule != nil {
@@ -79,7 +79,7 @@ package struct ServicePlanner {
       if let retiredAt = task.retiredAt, isAhead(retiredAt) { tasks[id]?.retiredAt = retiredAt < begun ? now + .nanoseconds(-1) : now }
       // When a task was made is the store's to say: one that ended before the rollout would count as the rollout's own.
       let isMistakable = isAhead(task.meta.createdAt) && task.meta.createdAt < begun && task.revision == service.revision
-      if isMistakable, task.desiredState != .running, task.status.state.isTerminal { tasks[id] = nil }
+      if isMistakable, !task.isMeantToRun, task.status.state.isTerminal { tasks[id] = nil }
     }
     if isAhead(service.rollout?.promotedAt) { service.rollout?.promotedAt = now }
     if isAhead(begun) { service.rollout?.startedAt = now }
@@ -105,7 +105,7 @@ package struct ServicePlanner {
 
   mutating func fill(_ slot: Slot, from template: Template) {
     let members = members(of: slot)
-    let wanted = members.filter { $0.desiredState == .running }.sorted { left, right in
+    let wanted = members.filter(\.isMeantToRun).sorted { left, right in
       let (fits, otherFits) = (left.revision == template.number, right.revision == template.number)
       return fits == otherFits ? isBetter(left, right) : fits
     }
@@ -127,8 +127,8 @@ package struct ServicePlanner {
       }
     }
     let current = members.compactMap { tasks[$0.id] }
-    let successors = current.filter { $0.desiredState != .running || !mayStayForNow($0, template, beside: wanted) }
-    if leaving.allSatisfy(canMove), !successors.contains(where: { $0.desiredState == .running || isStopping($0) }) { create(slot, template) }
+    let successors = current.filter { !$0.isMeantToRun || !mayStayForNow($0, template, beside: wanted) }
+    if leaving.allSatisfy(canMove), !successors.contains(where: { $0.isMeantToRun || isStopping($0) }) { create(slot, template) }
     trimHistory(current)
   }
 
@@ -140,7 +140,7 @@ package struct ServicePlanner {
   /// Makes a task stop. What no worker knows, or no worker is left to confirm, ends at once.
   mutating func retire(_ task: ClusterTask, as desired: ClusterTask.DesiredState) {
     guard var task = tasks[task.id] else { return }
-    if task.desiredState == .running { task.retiredAt = now }
+    if task.isMeantToRun { task.retiredAt = now }
     task.desiredState = max(task.desiredState, desired)
     guard let node = task.nodeID, task.isPlaced else {
       tasks[task.id] = nil
@@ -156,7 +156,7 @@ package struct ServicePlanner {
     tasks[task.id] = isForgotten ? nil : task
   }
 
-  private func isStopping(_ task: ClusterTask) -> Bool { task.desiredState != .running && !task.status.state.isTerminal && !isStuck(task) }
+  private func isStopping(_ task: ClusterTask) -> Bool { !task.isMeantToRun && !task.status.state.isTerminal && !isStuck(task) }
 
   private mutating func create(_ slot: Slot, _ template: Template) {
     if service.appliedControl.isStopped { return }

@@ -156,6 +156,6 @@ extension ClusterTask {
 
   /// What those look at that start after its service.
   fileprivate var standing: [Bool] {
-    [desiredState == .running, hasStarted, hasRun, status.state == .complete, status.follows(control)]
+    [isMeantToRun, hasStarted, hasRun, status.state == .complete, status.follows(control)]
   }
 }

@@ -58,7 +58,7 @@ struct NodeLoad {
     ports += task.spec.ports.map { HeldPort(port: $0, holder: task.displayName, sharedBy: sharedBy) }
     taskCount += 1
     if task.run != nil { return }
-    if task.desiredState == .running {
+    if task.isMeantToRun {
       tasksByService[task.serviceID, default: 0] += 1
     } else {
       stoppingByService[task.serviceID, default: 0] += 1
@@ -146,7 +146,7 @@ struct ClusterLoad {
 
   mutating func place(_ task: ClusterTask, at position: Int) {
     nodes[position].add(task)
-    guard task.run == nil, task.desiredState == .running else { return }
+    guard task.run == nil, task.isMeantToRun else { return }
     slots[Slot(task)] = position
     running[task.serviceName, default: []].append((task.slot, nodes[position].node.id))
   }

@@ -18,7 +18,7 @@ package enum Rebalancer {
     var placed = tasks.filter(\.isPlaced).sorted { ($0.serviceName, $0.slot, $0.id) < ($1.serviceName, $1.slot, $1.id) }
     let movable = movableServices(services, tasks)
     var candidates = placed.indices.filter {
-      placed[$0].desiredState == .running && movable.contains(placed[$0].serviceID) && !placed[$0].isTiedToNode
+      placed[$0].isMeantToRun && movable.contains(placed[$0].serviceID) && !placed[$0].isTiedToNode
     }
     var moves: [Move] = []
     while moves.count < mostMoves {
@@ -38,7 +38,7 @@ package enum Rebalancer {
 
   /// Those that are at rest and wholly up, and that share no network namespace.
   private static func movableServices(_ services: [ClusterService], _ tasks: [ClusterTask]) -> Set<ServiceID> {
-    let unsettled = Set(tasks.filter { $0.desiredState == .running && !$0.status.isUp }.map(\.serviceID))
+    let unsettled = Set(tasks.filter { $0.isMeantToRun && !$0.status.isUp }.map(\.serviceID))
     let networkOwners = Set(services.map { $0.spec.task.networkOf.lowercased() })
     let movable = services.filter { service in
       let spec = service.spec

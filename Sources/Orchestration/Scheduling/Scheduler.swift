@@ -28,7 +28,7 @@ package enum Scheduler {
     for task in tasks {
       if task.supersededBy != 0 { taken.insert(Turn(service: task.serviceID, slot: task.slot, revision: task.supersededBy)) }
       if task.retiredAt != nil { retired[task.serviceID, default: [:]][task.slot, default: []].append(task) }
-      if task.status.state != .pending { load.add(task, now: now) } else if task.desiredState == .running { pending.append(task) }
+      if task.status.state != .pending { load.add(task, now: now) } else if task.isMeantToRun { pending.append(task) }
     }
     if pending.isEmpty { return ([], [:], nil) }
     var binder = volumes()

@@ -50,6 +50,6 @@ package actor LeaderGrantor {
     if let volume = view.volume(binding.volumeID) {
       guard volume.dataID == data, volume.nodeID == node, volume.kind != .superseded else { return .superseded }
     }
-    return task.desiredState == .running && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
+    return task.isMeantToRun && view.standbyGroup(of: binding.volumeID) == nil ? .granted : .refused
   }
 }

@@ -28,9 +28,9 @@ enum ControlOrder {
 
   /// The tasks whose nodes have still to stop, start or restart them.
   static func tasksBehindControl(of service: ClusterService, in view: StoreView) -> [ClusterTask] {
-    view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && $0.desiredState != .running }
+    view.tasksAndRuns(ofService: service.id).filter { $0.run == nil || !$0.isOneOff && !$0.isMeantToRun }
       .filter { $0.isPlaced && !$0.status.follows(service.control) }
-      .filter { $0.desiredState == .running || service.control.isStopped }
+      .filter { $0.isMeantToRun || service.control.isStopped }
       .filter { $0.nodeID.flatMap(view.node).map { $0.description.featureLevel >= .commands } ?? false }
   }
 

@@ -25,7 +25,7 @@ extension Deploy {
     }
     let reconciler = Reconciler(now: now, newID: { .random() }, budget: TransactionBudget())
     _ = try reconciler.run(ids, placement: true, in: &scratch)
-    let tasks = ids.map { scratch.view.tasks(ofService: $0).filter { $0.desiredState == .running } }
+    let tasks = ids.map { scratch.view.tasks(ofService: $0).filter(\.isMeantToRun) }
     let problems = tasks.compactMap { tasks in
       tasks.filter { !$0.isPlaced && !$0.status.message.isEmpty }.min { $0.slot < $1.slot }.map { task in
         let text = "\(task.displayName) cannot be placed: \(task.status.message)"

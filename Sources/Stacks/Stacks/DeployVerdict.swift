@@ -116,7 +116,7 @@ package struct DeployVerdict {
   /// Whether it still has to be scaled down, or a task that was retired has to stop.
   private func hasSurplus(_ service: ClusterService) -> Bool {
     if Set(currentTasks(of: service).map(\.slot)).count > service.spec.mode.replicas ?? 1 { return true }
-    return view.placedTasks(of: service).contains { $0.desiredState != .running && !isAway($0) }
+    return view.placedTasks(of: service).contains { !$0.isMeantToRun && !isAway($0) }
   }
 
   private mutating func judgeTasks(of service: ClusterService) {
@@ -201,7 +201,7 @@ package struct DeployVerdict {
     guard !waitsForNodes, isPastGrace(task.meta) else { return nil }
     if let node = task.nodeID, isAway(task) {
       let isReplaced = view.tasks(ofService: task.serviceID).contains {
-        $0.slot == task.slot && $0.desiredState == .running && !isAway($0)
+        $0.slot == task.slot && $0.isMeantToRun && !isAway($0)
       }
       return isReplaced ? nil : "is on node \(node), which is down; start that node, \(Self.waitHint)"
     }
@@ -260,7 +260,7 @@ extension StoreView {
       guard task.isPlaced, !task.status.state.isTerminal, task.nodeID.flatMap(node)?.state == .ready else {
         return false
       }
-      if task.desiredState != .running || task.nextImage != nil { return true }
+      if !task.isMeantToRun || task.nextImage != nil { return true }
       guard let service = service(task.serviceID), service.rollout?.state == .running else { return false }
       return task.revision == service.revision && task.provenAt == nil && task.status.health?.state != .unhealthy
     }

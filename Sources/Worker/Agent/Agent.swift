@@ -293,7 +293,7 @@ package actor Agent {
     if let supervisor = supervisors[task.id] { return supervisor.send(.assigned(task)) }
     // History the manager keeps; nothing of it is here, and nothing of it may run again.
     if task.status.state.isTerminal { return }
-    guard task.desiredState == .running else {
+    guard task.isMeantToRun else {
       var status = task.status
       status.state = .shutdown
       status.since = now()

@@ -202,7 +202,7 @@ package struct NetworkReconciler: NodeReconciler {
   private func drain(_ container: TaskContainer) async throws {
     let hadPorts = try await network.firewall.withdraw(container.id)
     // Peers keep a last backend that the managers still count on, so only a stop that those asked for is worth the wait.
-    let wasServing = try await cluster?.drain(container.id, isPatient: container.task.desiredState != .running) == true
+    let wasServing = try await cluster?.drain(container.id, isPatient: !container.task.isMeantToRun) == true
     if hadPorts || wasServing { try await Task.sleep(for: container.task.lingers ? Self.lingerTime : Self.drainTime) }
   }
 

@@ -9,7 +9,7 @@ struct PortDemand {
 
   mutating func apply(_ state: Assignment) {
     state.apply(\.tasks, to: &tasks) { task in
-      let isLive = task.desiredState == .running && !task.status.state.isTerminal
+      let isLive = task.isMeantToRun && !task.status.state.isTerminal
       return isLive && !task.spec.ports.isEmpty ? task.spec.ports : nil
     }
     state.apply(\.network, to: &endpoints) { record in

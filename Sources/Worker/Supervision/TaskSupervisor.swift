@@ -51,12 +51,12 @@ package final class TaskSupervisor: Sendable {
   var container: String? { current.withLockedValue { $0 } }
 
   /// Whether it was told to stop. True from that moment, before the machine has seen it.
-  var isUnwanted: Bool { record.task.desiredState != .running || wasToldToStop.withLockedValue { $0 } }
+  var isUnwanted: Bool { !record.task.isMeantToRun || wasToldToStop.withLockedValue { $0 } }
 
   package func send(_ event: TaskMachine.Event) {
     switch event {
     case .forgotten: wasToldToStop.withLockedValue { $0 = true }
-    case .assigned(let task) where task.desiredState != .running: wasToldToStop.withLockedValue { $0 = true }
+    case .assigned(let task) where !task.isMeantToRun: wasToldToStop.withLockedValue { $0 = true }
     default: break
     }
     mailbox.yield(event)

@@ -106,7 +106,7 @@ package struct TaskMachine: Sendable {
     if isInterrupted, let grace = task.control.grace { task.spec.container.stopGrace = grace }
     return TaskContainer(task: task, attempt: record.attempt)
   }
-  var isWanted: Bool { record.task.desiredState == .running && !isForgotten }
+  var isWanted: Bool { record.task.isMeantToRun && !isForgotten }
   private var filesRemoval: [Action] { container.task.retainsFiles ? [.removeFiles] : [] }
 
   package mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
