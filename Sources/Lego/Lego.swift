@@ -8,11 +8,10 @@ package struct Lego: ACMEClient {
   /// Debian reserves this id, so no other process can read lego's environment, as one of `nobody` could.
   private static let user: UInt32 = 65533
   private static let mostBytes = 64 << 10
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
 
   /// Also removes the files of an order that a killed daemon left.
-  package init(clock: any Clock<Duration> = .continuous) {
-    self.clock = clock
+  package init() {
     _ = PrivateDirectory(for: "lego")
   }
 

@@ -10,12 +10,11 @@ package struct Keepalived: VRRPHost {
 
   private let directory: String
   private let links: LinkNames
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
 
-  package init(network: NetworkConfiguration, clock: any Clock<Duration> = .continuous) {
+  package init(network: NetworkConfiguration) {
     directory = network.runPath("vrrp")
     links = network.links
-    self.clock = clock
   }
 
   package var isInstalled: Bool { SearchPath().find("keepalived") != nil }

@@ -9,18 +9,17 @@ package struct LeaderLeases: Sendable {
   let store: ClusterStore
   let grantor: LeaderGrantor
   let nodes: VolumeCopier
-  var clock: any Clock<Duration> = .continuous
+  let clock = ContinuousClock()
   /// Nil for a node without a session.
   let sessionAge: @Sendable (NodeID) async -> Duration?
 
   package init(
-    store: ClusterStore, grantor: LeaderGrantor, nodes: VolumeCopier, clock: any Clock<Duration> = .continuous,
+    store: ClusterStore, grantor: LeaderGrantor, nodes: VolumeCopier,
     sessionAge: @escaping @Sendable (NodeID) async -> Duration?
   ) {
     self.store = store
     self.grantor = grantor
     self.nodes = nodes
-    self.clock = clock
     self.sessionAge = sessionAge
   }
 

@@ -17,7 +17,7 @@ package final class CopyStore: Sendable {
 
   private let directories: VolumeDirectories
   private let trust: StampTrust
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   private let calls = TimedCalls(timeout: VolumeMounter.mountTimeout)
   private let lookups = TimedCalls(timeout: .seconds(3))
   private let claimed = Mutex<Set<String>>([])
@@ -25,11 +25,10 @@ package final class CopyStore: Sendable {
 
   /// - Parameter settleTime: longer than a tick of any file system's clock.
   package init(
-    directories: VolumeDirectories, settleTime: Duration = .seconds(2), clock: any Clock<Duration> = .continuous
+    directories: VolumeDirectories, settleTime: Duration = .seconds(2)
   ) {
     self.directories = directories
     trust = StampTrust(settleTime: settleTime)
-    self.clock = clock
   }
 
   /// - Parameter hostPath: nil for a volume's own directory.

@@ -22,7 +22,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private let ledger: BackupLedger
   private let report: Report
   private let cacheDirectory: String
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   private let now: @Sendable () -> Timestamp
   private let wakeUps = ChangeSignal()
   private var plans: [String: BackupPlan] = [:]
@@ -30,12 +30,11 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private var running: (plan: String, task: Task<Void, Never>)?
 
   package init(
-    copies: any DataCopying, journal: Journal, cacheDirectory: String, clock: any Clock<Duration> = .continuous,
+    copies: any DataCopying, journal: Journal, cacheDirectory: String,
     now: @escaping @Sendable () -> Timestamp, report: @escaping Report, logger: Logger
   ) {
     self.copies = copies
     self.cacheDirectory = cacheDirectory
-    self.clock = clock
     self.now = now
     self.report = report
     ledger = BackupLedger(journal, logger: logger)

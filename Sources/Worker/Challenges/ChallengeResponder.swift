@@ -12,18 +12,17 @@ import Sockets
 /// of use only to the holder of the account's key.
 package actor ChallengeResponder: NodeReconciler {
   private let namespace: @Sendable (_ containerID: String) -> String
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   private let logger: Logger
   private var thumbprint: String?
   private var servers: [String: Task<Void, Never>] = [:]
 
   /// - Parameter namespace: the path of a container's network namespace.
   package init(
-    namespace: @escaping @Sendable (_ containerID: String) -> String, clock: any Clock<Duration> = .continuous,
+    namespace: @escaping @Sendable (_ containerID: String) -> String,
     logger: Logger
   ) {
     self.namespace = namespace
-    self.clock = clock
     self.logger = logger
   }
 

@@ -13,7 +13,7 @@ package struct DataCopier: DataCopying {
   let store: CopyStore
   let directories: VolumeDirectories
   let containers: Containers
-  let clock: any Clock<Duration>
+  let clock = ContinuousClock()
   let logger: Logger
   let users = NIOLockedValueBox(DataUsers())
   /// Until then `users` lacks the containers of the last daemon.
@@ -23,13 +23,12 @@ package struct DataCopier: DataCopying {
   private let now: @Sendable () -> Timestamp
 
   package init(
-    volumes: VolumeReconciler, containers: Containers, clock: any Clock<Duration> = .continuous,
+    volumes: VolumeReconciler, containers: Containers,
     now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
     store = volumes.copies
     directories = volumes.mounter.directories
     self.containers = containers
-    self.clock = clock
     self.now = now
     self.logger = logger
   }

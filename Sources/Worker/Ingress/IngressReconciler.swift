@@ -6,7 +6,7 @@ package import Logging
 package actor IngressReconciler: NodeReconciler {
   private let directory: ProxyDirectory
   private let routes: DockerRoutes
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
   private let failures = ChangeSignal()
@@ -15,12 +15,11 @@ package actor IngressReconciler: NodeReconciler {
   private var serving: Task<Void, Never>?
 
   package init(
-    directory: String, routes: DockerRoutes, clock: any Clock<Duration> = .continuous,
+    directory: String, routes: DockerRoutes,
     now: @escaping @Sendable () -> Timestamp, logger: Logger
   ) {
     self.directory = ProxyDirectory(root: directory)
     self.routes = routes
-    self.clock = clock
     self.now = now
     self.logger = logger
   }

@@ -26,16 +26,15 @@ package final class PeerChannel: NodeReconciler {
 
   let node: NodeID
   private let port: UInt16
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   private let logger: Logger
   private let state = NIOLockedValueBox(State())
   private let listenAddresses = AsyncStream.makeStream(of: IPv4Address?.self, bufferingPolicy: .bufferingNewest(1))
 
   /// - Parameter port: nil for `PeerPort.number`.
-  package init(node: NodeID, port: UInt16? = nil, clock: any Clock<Duration> = .continuous, logger: Logger) {
+  package init(node: NodeID, port: UInt16? = nil, logger: Logger) {
     self.node = node
     self.port = port ?? PeerPort.number
-    self.clock = clock
     self.logger = logger
   }
 

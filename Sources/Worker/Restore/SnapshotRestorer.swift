@@ -7,15 +7,14 @@ import VolumeStorage
 struct SnapshotRestorer: Sendable {
   private let agent: Agent
   private let data: RestoredData
-  private let clock: any Clock<Duration>
+  private let clock = ContinuousClock()
   /// A new leader's call may arrive while the old one's is still ending.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
   private static let pollInterval = Duration.milliseconds(200)
 
-  init(agent: Agent, directories: VolumeDirectories, clock: any Clock<Duration> = .continuous) {
+  init(agent: Agent, directories: VolumeDirectories) {
     self.agent = agent
-    self.clock = clock
     data = RestoredData(directories: directories)
   }
 
