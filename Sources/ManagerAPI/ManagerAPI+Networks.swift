@@ -67,7 +67,9 @@ extension ManagerAPI {
     if let problem = AddressRules.networkProblem(of: node, in: view) {
       return .with { $0.notes = ["node \(node.id) is outside the cluster network: \(problem)"] }
     }
-    guard node.isWorker else { return .with { $0.notes = ["node \(node.id) is a manager only; see the workers' rows"] } }
+    guard node.isWorker else {
+      return .with { $0.notes = ["node \(node.id) is a manager only; see the workers' rows"] }
+    }
     guard let operations = try? operations(on: node.id, for: "its list of peers") else {
       return .with { $0.notes = ["node \(node.id) has no session to a manager; run 'warren doctor' there"] }
     }

@@ -30,7 +30,8 @@ struct Pager {
   func page<Item, Wire: SwiftProtobuf.Message>(
     _ items: some Sequence<Item>, by key: (Item) -> String, wire: (Item) -> Wire
   ) throws -> (page: [Wire], nextToken: String) {
-    let rest = items.map { (key: key($0), item: $0) }.filter { entry in after.map { entry.key > $0 } ?? true }.sorted(on: \.key)
+    let rest = items.map { (key: key($0), item: $0) }.filter { entry in after.map { entry.key > $0 } ?? true }
+      .sorted(on: \.key)
     var page: [Wire] = []
     var bytes = 0
     for (position, entry) in rest.enumerated() {

@@ -18,8 +18,8 @@ extension LogDatabase {
       if earlier == info { return try info.countChunks(database) }
       try database.execute(sql: LogSchema.incomingTable)
       try info.insert(into: database, table: "incoming_snapshot")
-      // What came of the earlier one, unless the log got as far by itself and those are the current one's by now; and what there is of the same
-      // entry, but of something else.
+      // What came of the earlier one, unless the log got as far by itself and those are the current one's by now;
+      // and what there is of the same entry, but of something else.
       try database.execute(
         sql: "DELETE FROM snapshot_chunks WHERE snapshot IN (?, ?) AND snapshot != ?",
         arguments: [Int64(earlier?.index ?? info.index), Int64(info.index), Int64(snapshot.index)])

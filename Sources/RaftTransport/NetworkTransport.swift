@@ -19,7 +19,9 @@ package final class NetworkTransport: RaftTransport, Service {
   private let outbox: Outbox
   private let listener: any Channel
 
-  private init(address: HostPort, loop: any EventLoop, core: NIOLoopBound<TransportCore>, outbox: Outbox, listener: any Channel) {
+  private init(
+    address: HostPort, loop: any EventLoop, core: NIOLoopBound<TransportCore>, outbox: Outbox, listener: any Channel
+  ) {
     self.address = address
     self.loop = loop
     self.core = core

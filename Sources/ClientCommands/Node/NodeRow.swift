@@ -31,5 +31,7 @@ extension Warren_V1_Node {
   }
 
   /// `manager,worker`.
-  var roleWords: String { roles.sorted(on: \.rawValue).map { $0 == .manager ? "manager" : "worker" }.joined(separator: ",") }
+  var roleWords: String {
+    roles.sorted(on: \.rawValue).map { $0 == .manager ? "manager" : "worker" }.joined(separator: ",")
+  }
 }

@@ -11,7 +11,7 @@ enum StatusText {
   private static let mostInBrief = 10
 
   static func render(_ status: Warren_V1_GetStatusResponse, all: Bool) -> String {
-    let size = "\(counted(Int(status.nodes), "node")), \(counted(Int(status.services), "service"))"
+    let size = "\(counted(status.nodes, "node")), \(counted(status.services, "service"))"
     let total = status.conditions.count + Int(status.omitted)
     var lines = [status.healthy ? "✓ Healthy: \(size)" : "✗ \(counted(total, "condition")): \(size)"]
     let shown = status.conditions.prefix(all ? total : mostInBrief)

@@ -77,6 +77,7 @@ struct MeshSurroundings: Equatable {
     let usable = hosts.filter { !addresses.contains($0) && !$0.hasPrefix("127.") && $0 != "::1" }
     let near = usable.filter { host in IPv4Address(host).map { address in subnets.contains { $0.contains(address) } } ?? false }
     let all = (near + usable).map { HostPort(host: $0, port: Int(peer.port)) }
-    return Array((all.prefix(near.count) + [remembered[peer.id]].compactMap(\.self) + all).distinct(by: \.self).prefix(6))
+    return Array(
+      (all.prefix(near.count) + [remembered[peer.id]].compactMap(\.self) + all).distinct(by: \.self).prefix(6))
   }
 }

@@ -43,7 +43,8 @@ struct UserspaceWireGuard: WireGuardDevice {
   }
 
   func setIdentity(privateKey: [UInt8], port: UInt16?) throws {
-    _ = try request(["set=1", "private_key=\(Hexadecimal.text(privateKey))"] + (port.map { ["listen_port=\($0)"] } ?? []))
+    _ = try request(
+      ["set=1", "private_key=\(Hexadecimal.text(privateKey))"] + (port.map { ["listen_port=\($0)"] } ?? []))
   }
 
   func apply(_ changes: [WireGuardChange]) throws {

@@ -21,7 +21,6 @@ package struct ManagerRejoining: Sendable {
     self.console = console
   }
 
-
   package func run() async throws {
     let security = SecurityDirectory(dataDirectory: dataDir)
     guard let keys = try security.keptSealingKeys(), let own = try security.credentials(sealedWith: keys) else {

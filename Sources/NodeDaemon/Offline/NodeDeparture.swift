@@ -70,7 +70,8 @@ package struct NodeDeparture: Sendable {
     var known: [String] = []
     if own.identity.role == .manager {
       // Not this one, which will end.
-      known = try PeerBook(dataDirectory: directory.path, logger: .silent).entries.filter { $0.nodeID != own.identity.node }.map(\.apiAddress)
+      known = try PeerBook(dataDirectory: directory.path, logger: .silent).entries
+        .filter { $0.nodeID != own.identity.node }.map(\.apiAddress)
     } else {
       if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") { known = try await journal.managers().map(\.address) }
       known += try directory.settings()?.managers ?? []

@@ -29,7 +29,8 @@ package struct MembershipRules {
     if node.state == .ready, tasks > 0 {
       throw WarrenError(
         .failedPrecondition,
-        "node \(node.id) is up and runs \(counted(tasks, "task")); removing it would stop them before others run in their place; "
+        "node \(node.id) is up and runs \(counted(tasks, "task")); "
+          + "removing it would stop them before others run in their place; "
           + "move them first (warren node drain \(node.id)), or use --force")
     }
     if node.state == .ready, !isMember, !isOwnWish {

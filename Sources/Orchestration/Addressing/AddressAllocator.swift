@@ -52,7 +52,9 @@ package struct AddressAllocator {
   package mutating func admit(_ node: inout ClusterNode) {
     if node.blocks.isEmpty, obstacle(for: node) == nil { addBlock(to: &node) }
     let label = node.labels[ClusterNode.relayLabel]
-    guard !node.blocks.isEmpty, label == "true" || node.isManager && label != "false" else { return node.relayLane = nil }
+    guard !node.blocks.isEmpty, label == "true" || node.isManager && label != "false" else {
+      return node.relayLane = nil
+    }
     guard node.relayLane == nil else { return }
     let free = ClusterRange.laneNumbers.filter { !takenLanes.contains($0) }
     guard let lane = free.first(where: { !isAvoided(range.lane($0)) }) ?? free.first else { return }

@@ -31,7 +31,9 @@ extension ServicePlanner {
   }
 
   /// Of what the slot has now: how its earlier tasks ended says nothing.
-  private func restarts(_ members: [ClusterTask]) -> Int { members.filter(\.isMeantToRun).map(\.status.attempt).max() ?? 0 }
+  private func restarts(_ members: [ClusterTask]) -> Int {
+    members.filter(\.isMeantToRun).map(\.status.attempt).max() ?? 0
+  }
 
   /// How much would be lost with the slot: nothing runs or it gave up, it has no place yet or its node is down, it is on its way, it
   /// runs.

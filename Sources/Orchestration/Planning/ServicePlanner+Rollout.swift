@@ -267,7 +267,8 @@ extension ServicePlanner {
     let room = min(atOnce - slots.filter { $0.1 == .underWay }.count, most)
     if room <= 0 || isHeld { return }
     let policy = service.rolloutPolicy
-    let lastProof = tasks.values.filter { $0.isMeantToRun && $0.revision == service.revision }.compactMap(\.provenAt).max()
+    let lastProof = tasks.values.filter { $0.isMeantToRun && $0.revision == service.revision }.compactMap(\.provenAt)
+      .max()
     if policy.delay > .zero, let lastProof, let rollout = service.rollout, lastProof >= rollout.startedAt, lastProof + policy.delay > now {
       let due = lastProof + policy.delay
       wakeAt = min(wakeAt ?? due, due)

@@ -156,7 +156,9 @@ package struct ServicePlanner {
     tasks[task.id] = isForgotten ? nil : task
   }
 
-  private func isStopping(_ task: ClusterTask) -> Bool { !task.isMeantToRun && !task.status.state.isTerminal && !isStuck(task) }
+  private func isStopping(_ task: ClusterTask) -> Bool {
+    !task.isMeantToRun && !task.status.state.isTerminal && !isStuck(task)
+  }
 
   private mutating func create(_ slot: Slot, _ template: Template) {
     if service.appliedControl.isStopped { return }

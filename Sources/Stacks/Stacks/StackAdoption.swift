@@ -7,7 +7,9 @@ package import ManagerCore
 package enum StackAdoption {
   /// Until cancelled.
   package static func run(in loops: LoopContext) async {
-    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) { try await syncAll(in: loops) }
+    await LeaderLoop("sync-stacks", in: loops).run(wakingOn: .matching(\.concernsStacks)) {
+      try await syncAll(in: loops)
+    }
   }
 
   /// One transaction for each stack, because each may hold a whole deploy. One that fails does not hold up the rest.

@@ -41,7 +41,8 @@ package struct UsageMeter {
       }
     case .node:
       let byNode = Dictionary(grouping: tasks, by: \.nodeID)
-      return rows.filter { $0.taskID.isEmpty && (services == nil || byNode[$0.nodeID] != nil) }.sorted(on: \.nodeID).map { machine in
+      let machines = rows.filter { $0.taskID.isEmpty && (services == nil || byNode[$0.nodeID] != nil) }
+      return machines.sorted(on: \.nodeID).map { machine in
         var sum = Self.sum(byNode[machine.nodeID] ?? [])
         (sum.name, sum.nodeID) = (machine.nodeID, machine.nodeID)
         guard services == nil else { return sum }
