@@ -8,6 +8,9 @@ package struct Timestamp: Hashable, Comparable, Sendable {
     nanosecondsSinceEpoch = overflow ? (seconds < 0 ? .min : .max) : whole.addingReportingOverflow(Int64(nanoseconds)).partialValue
   }
 
+  /// Whole seconds since the epoch.
+  package var seconds: Int64 { nanosecondsSinceEpoch / 1_000_000_000 }
+
   package static let epoch = Timestamp(nanosecondsSinceEpoch: 0)
   package static func < (left: Self, right: Self) -> Bool { left.nanosecondsSinceEpoch < right.nanosecondsSinceEpoch }
   package static func + (left: Self, right: Duration) -> Self {

@@ -66,11 +66,7 @@ extension RaftMember: RaftTransportUser {
   }
 
   package func readSnapshotChunk(_ number: Int, of offer: SnapshotOffer) async throws -> [UInt8] {
-    try await withCheckedThrowingContinuation { continuation in
-      snapshotThread.async {
-        continuation.resume(with: Result { try self.storage.readSnapshotChunk(number, of: offer.info) })
-      }
-    }
+    try await snapshotThread.perform { try self.storage.readSnapshotChunk(number, of: offer.info) }
   }
 
   package func snapshotSent(to member: MemberID, succeeded: Bool) {
@@ -134,9 +130,7 @@ extension RaftMember: RaftTransportUser {
 
   /// On the write thread, between batches of entries.
   private func onDisk<Result: Sendable>(_ body: @escaping @Sendable (any MemberStorage) throws -> Result) async throws -> Result {
-    try await withCheckedThrowingContinuation { continuation in
-      snapshotThread.async { continuation.resume(with: Swift.Result { try self.onWriteThread(body) }) }
-    }
+    try await snapshotThread.perform { try self.onWriteThread(body) }
   }
 
   package func receiveSnapshot(_ message: Message, _ offer: SnapshotOffer) async throws {
@@ -155,4 +149,12 @@ extension RaftMember: RaftTransportUser {
   }
 
   private static let notAwaited = WarrenError(.failedPrecondition, "This part of a snapshot is not the one awaited.")
+}
+
+extension DispatchQueue {
+  func perform<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+      self.async { continuation.resume(with: Result(catching: body)) }
+    }
+  }
 }

@@ -57,8 +57,6 @@ extension RaftMember: Service {
   /// Refuses what is not settled yet and closes the database; what is being written is written. Idempotent.
   package func close() async throws {
     end(with: Self.isLeaving, failed: false)
-    try await withCheckedThrowingContinuation { continuation in
-      writeThread.async { continuation.resume(with: Result { try self.storage.close() }) }
-    }
+    try await writeThread.perform { try self.storage.close() }
   }
 }

@@ -150,6 +150,5 @@ extension ClusterTask {
 }
 
 extension Timestamp {
-  var seconds: Int64 { nanosecondsSinceEpoch / 1_000_000_000 }
   var rfc3339: String { Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601) }
 }

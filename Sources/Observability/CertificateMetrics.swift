@@ -4,7 +4,7 @@ import ClusterModel
 enum CertificateMetrics {
   static func render(_ expiries: [String: Timestamp]) -> String {
     let series = expiries.sorted(on: \.key).map { name, expiry in
-      ([("name", name)], Double(expiry.nanosecondsSinceEpoch / 1_000_000_000))
+      ([("name", name)], Double(expiry.seconds))
     }
     return PrometheusText.gauge("warren_ingress_certificate_expiry_timestamp_seconds", series)
   }

@@ -3,7 +3,7 @@ import FoundationEssentials
 
 extension Timestamp {
   /// Certificates count whole seconds; so does this.
-  var date: Date { Date(timeIntervalSince1970: Double(nanosecondsSinceEpoch / 1_000_000_000)) }
+  var date: Date { Date(timeIntervalSince1970: Double(seconds)) }
 
   init(_ date: Date) {
     let seconds = date.timeIntervalSince1970.rounded(.down)

@@ -60,7 +60,7 @@ package struct BackupRetention {
   }
 
   private static func period(of time: Timestamp, in unit: Unit) -> Int {
-    let seconds = Int(time.nanosecondsSinceEpoch / 1_000_000_000)
+    let seconds = Int(time.seconds)
     switch unit {
     case .last: return Int(time.nanosecondsSinceEpoch)
     case .hour: return seconds / 3600

@@ -26,7 +26,7 @@ package struct Timetable {
   }
 
   package func next(after time: Timestamp) -> Timestamp? {
-    let start = Int(time.nanosecondsSinceEpoch / 1_000_000_000)
+    let start = Int(time.seconds)
     var calendar = Calendar(identifier: .gregorian)
     calendar.timeZone = .gmt
     // A skipped time of yesterday may have moved into today.

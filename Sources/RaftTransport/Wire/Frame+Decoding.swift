@@ -26,13 +26,9 @@ extension Frame {
         purpose: purpose, address: HostPort(hello.address), founder: hello.founder, takesStatus: hello.takesStatus)
       self = .hello(greeting)
     case .welcome(let welcome):
-      if welcome.refusal == .none {
-        self = .welcome(nil)
-      } else if let refusal = Refusal(rawValue: welcome.refusal.rawValue) {
-        self = .welcome(refusal)
-      } else {
-        throw .unknown
-      }
+      let refusal = Refusal(rawValue: welcome.refusal.rawValue)
+      guard refusal != nil || welcome.refusal == .none else { throw .unknown }
+      self = .welcome(refusal)
     case .message(let message): self = .message(try Raft.Message(message, &payload))
     case .offer(let offer): self = try Self.offer(offer)
     case .answer(let answer): self = .answer(firstChunk: answer.wanted ? try Self.number(answer.firstChunk) : nil)
