@@ -82,7 +82,7 @@ extension ServiceSpec {
 
 extension ClusterVolume {
   /// From a name like `shop_data-1a2b3c4d`. The hash proves a path right below the project's directory.
-  fileprivate func guessedOrigin(isMountedAsCopy: Bool) -> Origin? {
+  func guessedOrigin(isMountedAsCopy: Bool) -> Origin? {
     let stack = labels[ServiceSpec.stackLabel]
     guard let project = stack ?? name.firstIndex(of: "_").map({ String(name[..<$0]) }), name.hasPrefix("\(project)_"),
       let base = name.dropFirst(project.count + 1).wholeMatch(of: /(.+)-[0-9a-f]{8}/)?.1

@@ -21,7 +21,7 @@ struct PathPlacement {
 
   let plan: DataPlan
 
-  private var survey: DataSurvey { plan.survey }
+  var survey: DataSurvey { plan.survey }
 
   func claimPaths(of ids: [ServiceID], in transaction: inout StoreTransaction) throws -> [Finding] {
     let services = ids.compactMap(transaction.view.service).filter { $0.spec.mode != .global }
@@ -48,68 +48,6 @@ struct PathPlacement {
   private static func claimants(of service: ClusterService) -> [Claimant] {
     if service.spec.sharesPaths { return [Claimant(service: service, slot: 0)] }
     return (1...max(service.spec.mode.replicas ?? 1, 1)).map { Claimant(service: service, slot: $0) }
-  }
-
-  /// A volume with `o=bind` goes to the node that has its directory.
-  private func placeBindVolumes(
-    of service: ClusterService, in transaction: inout StoreTransaction
-  ) throws -> [Finding] {
-    var findings: [Finding] = []
-    for mount in service.spec.task.namedVolumes {
-      guard var volume = transaction.view.volume(named: mount.source), volume.nodeID == nil,
-        let path = volume.hostPath
-      else { continue }
-      // If the slot's other data is on a node without the directory, this makes the conflict show.
-      let home = MountResolver(transaction.view).home(of: service, slot: 1).node
-      defer {
-        if let node = volume.nodeID ?? home, transaction.view.cluster?.restoration != nil {
-          let others = survey.nodes(where: path, is: .hasContent).filter { $0 != node }
-          findings += others.prefix(5).map {
-            ClusterVolume(id: "", path: path, on: $0).leftBehind(by: service.spec.name)
-          }
-        }
-      }
-      if home != nil, survey.state(of: path, on: home) != .missing { continue }
-      let isAllowed = { [view = transaction.view] in service.spec.allows($0, in: view) }
-      let filled = survey.nodes(where: path, is: .hasContent)
-      let chosen = PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: 0, on: path).first
-      let candidates = filled.filter(isAllowed) + unaskedNodes(in: transaction.view).filter(isAllowed)
-      if chosen == nil, candidates.count > 1 {
-        throw PathChoice(path: path, service: service.spec.name, slot: 0, candidates: Set(candidates)).refusal(survey)
-      }
-      let found = filled.isEmpty ? survey.nodes(where: path, is: .empty) : filled
-      volume.nodeID = chosen?.nodeID ?? preferringLocal(found.filter(isAllowed)).first
-      // The volume's record takes the place of the one that only held the choice.
-      if let chosen, chosen.bindings == 0 { try transaction.remove(chosen) }
-      guard volume.nodeID != nil else {
-        let earlier = transaction.base.service(service.id)?.spec.task.namedVolumes ?? []
-        let isNew = !earlier.contains { $0.source == mount.source }
-        if isNew { try requireDirectory(path, of: volume, for: service.spec, in: transaction.view) }
-        continue
-      }
-      try transaction.put(volume)
-    }
-    return findings
-  }
-
-  /// The scheduler would tie the volume to a node without its directory, although another node has it or may have it.
-  private func requireDirectory(
-    _ path: String, of volume: ClusterVolume, for spec: ServiceSpec, in view: StoreView
-  ) throws(WarrenError) {
-    let missing = survey.nodes(where: path, is: .missing)
-    guard let usable = missing.first(where: { spec.allows($0, in: view) }) else { return }
-    let reason: String
-    if let silent = survey.silent.filter({ spec.allows($0, in: view) }).min() {
-      reason = "node \(silent) could not be asked; nothing was changed; start that node"
-    } else if let other = (survey.nodes(where: path, is: .hasContent) + survey.nodes(where: path, is: .empty)).first {
-      reason = "its constraints or relative paths exclude node \(other), which has it; nothing was changed; change them"
-    } else {
-      return
-    }
-    throw WarrenError(
-      .failedPrecondition,
-      "\(spec.name) could run nowhere: node \(usable) lacks \(path) for volume \(volume.name), and \(reason), "
-        + "or create the directory")
   }
 
   /// Follows a machine that has another name now, and forgets the paths of a removed node that never had data.
@@ -186,7 +124,7 @@ struct PathPlacement {
       // A global service of that name has had one on each node.
       try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
       guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
-        findings += excludedFiles(in: path, of: spec, in: view)
+        findings += excludedData(in: path, of: spec, in: transaction)
         continue
       }
       let record = try PathClaims.claim(
@@ -200,11 +138,20 @@ struct PathPlacement {
     return findings
   }
 
-  /// After a restore, the files on a node that the service may not use can be its own.
-  private func excludedFiles(in path: String, of spec: ServiceSpec, in view: StoreView) -> [Finding] {
-    guard view.cluster?.restoration != nil else { return [] }
-    let nodes = survey.nodes(where: path, is: .hasContent).filter { !spec.allows($0, in: view) }
-    return nodes.prefix(5).map { ClusterVolume(id: "", path: path, on: $0).leftBehind(by: spec.name) }
+  /// Its data on nodes that it may not use. After a restore, any files there can be its own.
+  private func excludedData(in path: String, of spec: ServiceSpec, in transaction: StoreTransaction) -> [Finding] {
+    let view = transaction.view
+    // The claims that this deploy has dropped are still in the base.
+    var records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(path) }.filter { record in
+      record.hasData && (record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack })
+    }
+    if view.cluster?.restoration != nil {
+      records += survey.nodes(where: path, is: .hasContent).prefix(5).map { ClusterVolume(id: "", path: path, on: $0) }
+    }
+    let excluded = records.filter {
+      $0.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
+    }
+    return excluded.map { $0.leftBehind(by: spec.name) }
   }
 
   /// - Returns: nil leaves it to the scheduler.
@@ -228,7 +175,7 @@ struct PathPlacement {
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
-    if let first = ofStack.first { return ofStack.first { $0 == home ?? pin } ?? first }
+    if let first = ofStack.first { return ofStack.first { $0 == home } ?? first }
     if let home { return home }
     if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
     if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
@@ -274,7 +221,9 @@ struct PathPlacement {
     if view.cluster?.restoration != nil {
       let isUsable = usableNodes(for: claimant, path, in: view)
       let unasked = unaskedNodes(in: view).filter(isUsable)
-      let answering = known.isEmpty && !unasked.isEmpty ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
+      // Nor does it say which of the remaining replicas had a directory.
+      let isOpen = known.isEmpty ? !unasked.isEmpty : (1..<claimant.service.dataSlots.count).contains(claimant.slot)
+      let answering = isOpen ? survey.nodes.keys.filter(isUsable) : known.prefix(1) + filled
       try requireOne(of: answering + unasked, path, for: claimant)
     } else if claimant.slot == 0 || claimant.service.dataSlots.count == 1 {
       // Replicas that spread take one each. Among the others, a directory in the cluster's use goes before the rest.
@@ -285,7 +234,7 @@ struct PathPlacement {
   }
 
   /// A restored store does not know all data, so a node that does not answer may have any path.
-  private func unaskedNodes(in view: StoreView) -> Set<NodeID> { view.cluster?.restoration == nil ? [] : survey.silent }
+  func unaskedNodes(in view: StoreView) -> Set<NodeID> { view.cluster?.restoration == nil ? [] : survey.silent }
 
   /// A mount that does not create its source is expected on every node, so any of them will do for that.
   private func requireOne(of nodes: [NodeID], _ path: String, for claimant: Claimant) throws {
@@ -340,13 +289,7 @@ struct PathPlacement {
   {
     let view = transaction.view
     let spec = claimant.spec
-    // The claims that this deploy has dropped are still in the base.
-    let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(record.path) }
-    let excluded = records.filter { other in
-      other.hasData && other.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
-        && (other.hasUser(spec.name) || other.lastUsers.contains { $0.stack == spec.stack })
-    }
-    let findings = excluded.map { $0.leftBehind(by: spec.name) }
+    let findings = excludedData(in: record.path, of: spec, in: transaction)
     let wasRestored = view.cluster?.restoration != nil
     let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
     var others: [NodeID] = wasRestored || claimant.slot <= 1 && !record.hasData ? survey.silent.sorted() : []
@@ -363,7 +306,7 @@ struct PathPlacement {
       }
   }
 
-  private func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {
+  func preferringLocal(_ nodes: [NodeID]) -> [NodeID] {
     nodes.filter { $0 == plan.localNode } + nodes.filter { $0 != plan.localNode }
   }
 }
@@ -373,7 +316,7 @@ extension VolumeHome {
 }
 
 extension ClusterVolume {
-  fileprivate func leftBehind(by service: String) -> Finding {
+  func leftBehind(by service: String) -> Finding {
     let advice = "to get it back, mount it on that node again"
     return finding(.dataLeftBehind, "\(placeText) is left behind; \(service) may not run there; \(advice)")
   }

@@ -237,6 +237,7 @@ struct RecordRepair {
         $0.owner?.isCurrent == true && $0.owner?.isSameMount(as: owner) == true
           && (owner.slot > 0 || $0.nodeID == found.node)
       }
+      if occasion != .restore, !transaction.view.tasks(using: rivals).isEmpty { continue }
       guard rivals.allSatisfy({ lastUse(of: $0) < found.usedAt }) else { continue }
       var record = ClusterVolume(id: .random(), name: found.copy.name)
       record.owner = .init(

@@ -49,6 +49,9 @@ package enum StandbyPolicies {
     let placement = StandbyPlacement([volume], in: view)
     let policy = try StandbyPolicy(wire: change, base: placement.policy ?? StandbyPolicy())
     try policy.validate()
+    if placement.records.contains(where: { $0.isPath && $0.origin?.path.isEmpty == true }) {
+      throw refusal("Warren 0.2.0 did not record its relative paths; deploy its Compose file again first")
+    }
     if change.hasNodeID, let obstacle = policy.node.flatMap(placement.obstacle) {
       throw refusal("\(obstacle); choose another node")
     }

@@ -62,13 +62,14 @@ package enum VolumeRecords {
     if volume.meta.version == 0, name == copy.name {
       volume.labels = copy.labels
       volume.owner = copy.owner
-      volume.origin = copy.origin
+      volume.origin = copy.origin ?? volume.guessedOrigin(isMountedAsCopy: true)
     }
     try volume.validate()
     try requireNoStackDeletion(of: volume, in: view)
     volume.owner?.isSuperseded = false
     volume.owner?.isRenewed = false
     volume.disposal = nil
+    volume.usedAt = now
     try makeCurrent(volume, data: copy.dataID, on: node, now: now, in: &transaction)
     return volume.id
   }

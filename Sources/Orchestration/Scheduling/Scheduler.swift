@@ -84,6 +84,7 @@ package enum Scheduler {
     var task = task
     var demand = binder.demand(of: task)
     if task.slot > 0, demand.preferred == nil, demand.followers.isEmpty { demand.preferred = node }
+    if demand.home == .anywhere, let data = demand.unpinned { demand.records.append(data) }
     let placed = demand.records.filter { $0.nodeID != nil || $0.hold != nil }
     task.dataFindings = placed.prefix(16).map { $0.finding(.dataMissing, "it needs \($0.placeText)") }
     switch choose(for: task, demand, load) {

@@ -101,7 +101,7 @@ package struct VolumeBinder {
       demand.obstacle = "the cluster was restored, and the nodes are being asked where its volumes are"
     }
     let current = earlier.filter { $0.owner.map { $0.isCurrent && !task.spec.container.covers($0.target) } == true }
-    demand.records = named + current
+    demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
     guard task.slot > 0 else { return demand }
     if !task.isOneOff { demand.unpinned = current.first }
     var anchors: [ClusterVolume] = []
@@ -111,7 +111,7 @@ package struct VolumeBinder {
         demand.preferred = nodeOfStack(for: mount, of: task) ?? demand.preferred
         continue
       }
-      demand.records += claims
+      demand.records += claims.filter { mount.createsSource || Self.lock($0) != nil }
       if claims.allSatisfy({ Self.lock($0) != nil }) { demand.obstacle = demand.obstacle ?? Self.lock(first) }
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
@@ -155,13 +155,15 @@ package struct VolumeBinder {
     let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
     let tied = (names + group.records.map(\.name)).compactMap { volumes[$0.lowercased()] }
     let anchors = group.users.flatMap { paths.anchors(of: $0.service.spec.name, slot: $0.slot, $0.service.spec.task) }
-    let pin = anchors.isEmpty ? group.users.lazy.compactMap { $0.service.pins[$0.slot] }.first : nil
-    let home = VolumeHome(volumes: tied.filter { $0.kind != .anonymous } + anchors, pin: pin)
+    let pinned = group.users.filter(\.service.spec.task.pinsSlots)
+    let pin = anchors.isEmpty ? pinned.compactMap { $0.service.pins[$0.slot] }.first : nil
+    let holding = tied.filter { $0.kind != .anonymous || $0.standby != nil } + anchors
+    let home = VolumeHome(volumes: holding, pin: pin)
     if case .node(let node, _) = home {
       // Only its own earlier template ties them, so its new constraints win.
       let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
       let isFree = !isRequired || isOwn && !task.spec.placement.constraints.isEmpty
-      demand.records += tied + anchors
+      demand.records += holding
       if isFree { demand.preferred = node } else { demand.home = home }
     }
     demand.preferred = demand.preferred ?? tied.first { $0.kind == .anonymous }?.nodeID

@@ -142,7 +142,10 @@ final class DataCluster {
       guard [.deleteStack, .pruneStack].contains(operation.kind) else { continue }
       let cleanup = StackCleanup(id: operation.id, isConnected: { self.reach($0) != nil }, now: { self.now })
       guard try update({ try cleanup.advance(in: &$0) }) == .done else { continue }
-      for location in view.operation(operation.id)?.garbage ?? [] { dispose(of: location) }
+      for location in view.operation(operation.id)?.garbage ?? [] {
+        judge.noteDisposal(of: location)
+        dispose(of: location)
+      }
       try update {
         _ = try Operations.finish(operation.id, error: nil, in: &$0) { try StackOperations.endDeletion($0, in: &$1) }
       }

@@ -221,13 +221,13 @@ final class DataJudge {
     let places = uses(of: task).compactMap { place(of: $0.name) }
     var homes: [ModelMachine] = []
     for finding in task.dataFindings where finding.kind == .dataMissing {
+      if stranded.contains(where: { $0.object == finding.object && $0.node == finding.node }) { return }
       guard let machine = machines.first(where: { $0.id == finding.node }) else {
         // Its node was removed. A deploy has to follow the machine, if that has noted the data.
         let isEvident = places.contains { $0.isNamed(by: finding) && $0.directory != DataMount.device }
         if isEvident, !awaitingDeploy.contains(task.serviceName) { throw violation }
         return
       }
-      if stranded.contains(where: { $0.object == finding.object && $0.node == finding.node }) { return }
       homes.append(machine)
     }
     let isApart = homes.contains { $0 !== homes.first }

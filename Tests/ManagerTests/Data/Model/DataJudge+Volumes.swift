@@ -1,0 +1,190 @@
+import ClusterModel
+
+@testable import ClusterStore
+@testable import DataRules
+
+/// What commands on volumes, and events on machines, mean for the account.
+extension DataJudge {
+  // MARK: Deletions
+
+  func noteDeletion(of location: DataLocation, isFinal: Bool) {
+    let markers = markers(in: ModelDisk.directory(of: location.dataID), on: location.node)
+    permit(markers, isFinal: isFinal)
+    forget(markers)
+  }
+
+  /// What the operator has deleted is given up, also if it survives on a disk that is not mounted.
+  func noteDisposal(of location: DataLocation) {
+    forget(
+      markers(in: ModelDisk.directory(of: location.dataID), on: location.node).filter { account.permits[$0] != nil })
+  }
+
+  func noteRenewal(of service: String, isFinal: Bool) {
+    let isOwn = { (name: DataName) in name.kind == .anonymous && name.scope.hasPrefix("\(service).") }
+    permit(markers(whoseNames: isOwn), isFinal: isFinal)
+    account.entries = account.entries.filter { !isOwn($0.key) }
+  }
+
+  func noteDeletionOfVolumes(ofStack stack: String, isFinal: Bool) {
+    let markers = markers { name in
+      let isOwn = name.text.hasPrefix("\(stack)_") || account.ownVolumes[stack]?.contains(name.text) == true
+      return name.kind == .volume ? isOwn : name.kind == .anonymous && name.scope.hasPrefix("\(stack)_")
+    }
+    permit(markers, isFinal: isFinal)
+    for name in account.entries.keys where name.text == "\(stack)_device" { account.entries[name] = nil }
+  }
+
+  /// A prune takes only what no service would mount at any scale, or after any failover.
+  func notePrune(all: Bool, _ view: StoreView) {
+    let specs = view.services.filter { !$0.deleting }.map(\.spec)
+    let sources = specs.flatMap(\.task.namedVolumes).flatMap { mount in
+      (1...DataOperator.mostReplicas).map { mount.source.replacing("{{.Task.Slot}}", with: "\($0)") }
+    }
+    let markers = markers { name in
+      if name.kind == .volume { return all && !sources.contains(name.text) }
+      return name.kind == .anonymous && !specs.contains { name.scope.hasPrefix("\($0.name).") }
+    }
+    permit(markers, isFinal: false)
+  }
+
+  private func permit(_ markers: [Marker], isFinal: Bool) {
+    for marker in markers {
+      account.permits[marker] = max(account.permits[marker] ?? .trash, isFinal ? .delete : .trash)
+    }
+  }
+
+  private func markers(whoseNames areAll: (DataName) -> Bool) -> [Marker] {
+    names.filter { $0.value.allSatisfy(areAll) }.map(\.key)
+  }
+
+  private func markers(in directory: String, on node: NodeID?) -> [Marker] {
+    guard let disk = machines.first(where: { $0.names.contains(node ?? "") })?.disk else { return [] }
+    return disk.markers(in: directory) + disk.hiddenMarkers.filter { $0.key.isWithin(directory) }.values
+  }
+
+  // MARK: Other commands on volumes
+
+  func checkRelease(of directory: String, on node: NodeID, _ view: StoreView, _ findings: [Finding]) throws {
+    let wanted = view.services.filter { !$0.deleting }.flatMap { uses(of: $0) }.filter(\.isWritten).map(\.name)
+    for name in wanted where name.kind == .volume && directory != DataMount.device {
+      guard let place = place(of: name), place.directory == directory, place.machine.id == node else { continue }
+      if mentions(findings, [.dataLeftBehind], place) { continue }
+      throw DataViolation(.said, "\(name) is released, and the command does not say where its data is")
+    }
+  }
+
+  func machine(for choice: PathChoice, among candidates: [ModelMachine]) -> ModelMachine? {
+    let stack = String(choice.service.prefix { $0 != "_" })
+    let own = ["\(choice.service).\(max(choice.slot, 1))", stack].map {
+      DataName(kind: .path, scope: $0, text: choice.path)
+    }
+    let related = account.entries.keys.filter { own.contains(where: $0.overlaps) }.sorted { "\($0)" < "\($1)" }
+    let names = choice.path == DataMount.device ? [.volume("\(stack)_device")] : own + related
+    return names.compactMap { place(of: $0)?.machine }.first { machine in candidates.contains { $0 === machine } }
+      ?? candidates.first { $0.disk.state(of: choice.path) != .hasContent }
+  }
+
+  /// The operator has deleted or released a record.
+  /// - Parameter directory: what it named, if that stays on the disk.
+  func noteGivenUp(_ volume: String, at directory: String?, on node: NodeID?) {
+    let markers = directory.map { self.markers(in: $0, on: node) } ?? []
+    for (name, entry) in account.entries where name == .volume(volume) || markers.contains(entry.marker) {
+      account.entries[name] = nil
+      splitScopes.insert(name.scope)
+    }
+  }
+
+  /// The operator has undeleted or adopted a directory.
+  func noteReturn(of copy: VolumeCopy, on node: NodeID, isAnonymous: Bool) {
+    hasReturnedData = true
+    for name in account.entries.keys where place(of: name)?.copy?.name == copy.name { account.entries[name] = nil }
+    account.entries[.volume(copy.name)] = nil
+    for marker in markers(in: ModelDisk.directory(of: copy.dataID), on: node) {
+      account.permits[marker] = nil
+      // Its slot may be running elsewhere, with other data.
+      let entry = DataAccount.Entry(marker: marker, isConfirmed: false, wasOutOfReach: true)
+      // 0.2.0 did not note whose an anonymous volume is, so it may come back as a named one.
+      let wasAnonymous = names[marker]?.contains { $0.kind == .anonymous } == true
+      if !isAnonymous && wasAnonymous || copy.name.contains("-superseded-") {
+        names[marker] = [.volume(copy.name)]
+      }
+      for name in names[marker] ?? [] { account.entries[name] = entry }
+    }
+  }
+
+  func checkImport(into volume: String, at directory: String, on machine: ModelMachine, replaces: Bool) throws {
+    if !replaces, let entry = account.entries[.volume(volume)], place(of: entry.marker)?.isInReach == true {
+      throw DataViolation(.nothingGone, "an import without --replace takes the place of #\(entry.marker)")
+    }
+    let marker = write(directory, on: machine)
+    names[marker] = [.volume(volume)]
+    account.entries[.volume(volume)] = DataAccount.Entry(marker: marker)
+  }
+
+  /// A failover or a restore has copied a directory. Its names have to get the copy from now on.
+  func checkReplacement(
+    of directory: String, on node: NodeID?, by copy: String, on target: ModelMachine, _ findings: [Finding]
+  ) throws {
+    hasReturnedData = true
+    for old in markers(in: directory, on: node).sorted() {
+      guard let place = place(of: old), place.machine !== target || directory != copy else { continue }
+      let isSaid = findings.contains { [.kept, .dataLeftBehind].contains($0.kind) && $0.node == node }
+      let wasStranded = stranded.contains(where: place.isNamed)
+      guard isSaid || wasStranded || place.copy?.deletedAt != nil else {
+        throw DataViolation(.said, "#\(old) is replaced, and the command does not say where it stays")
+      }
+      let new = write(copy + place.directory.dropFirst(directory.count), on: target)
+      names[new] = names[old]
+      account.permits[new] = account.permits[old]
+      if place.copy?.deletedAt != nil { permit([old], isFinal: false) }
+      for (name, entry) in account.entries where entry.marker == old {
+        account.entries[name] = DataAccount.Entry(marker: new, isConfirmed: false, wasOutOfReach: true)
+      }
+    }
+  }
+
+  // MARK: Machines and backups
+
+  func noteOutage(of machine: ModelMachine) {
+    for name in account.entries.keys where place(of: name)?.machine === machine {
+      account.entries[name]?.wasOutOfReach = true
+    }
+  }
+
+  func noteRejoin(of machine: ModelMachine, _ view: StoreView) {
+    noteOutage(of: machine)
+    awaitingDeploy.formUnion(view.services.map(\.spec.name))
+  }
+
+  /// Something else than Warren has removed these markers.
+  func noteLoss(of markers: [Marker]) {
+    live.subtract(markers)
+    forget(markers)
+  }
+
+  /// A name keeps its newest data, as far as the nodes that answer can tell which that is.
+  func noteRestore(to backup: DataAccount, _ findings: [Finding]) {
+    hasRestored = true
+    account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
+    let entries = account.entries
+    for (name, entry) in entries {
+      let old = backup.entries[name]
+      let isSame = old?.marker == entry.marker
+      // A path's node is in the store only, so a restore undoes a release, a spread and `--use-local`.
+      let isUndone =
+        name.isPath && !isSame
+        && backup.entries.keys.contains { $0.kind == name.kind && $0.project == name.project && $0.text == name.text }
+      let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
+      account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
+      let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
+      let wasShared =
+        name.kind == .path && name != ofStack
+        && entries.contains { $0.key != name && $0.value.marker == entry.marker }
+      let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
+      if isUndone || isUntold || isUnplaced { release(name, ifSaidIn: findings) }
+    }
+    for (stack, generation) in account.generations where backup.generations[stack] != generation {
+      account.generations[stack] = generation + 1
+    }
+  }
+}
