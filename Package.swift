@@ -244,6 +244,7 @@ let package = Package(
     library(
       "ManagerAPI",
       [
+        "Orchestration",
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
         "Leader",

@@ -50,8 +50,6 @@ await build-tests
 stop_if_failed
 
 if wants unit; then
-  seed=$(commit_seed)
-  export WARREN_DATA_SEEDS=${WARREN_DATA_SEEDS:-$seed-$((seed + 99))}
   step unit swift_tests --skip 'IntegrationTests|WorkerTests'
   # Separately, because each waits for a whole agent and the other unit tests keep every core busy.
   step unit-worker swift_tests --filter WorkerTests

@@ -3,6 +3,7 @@ import ClusterStore
 import DataRules
 package import GRPCCore
 import ManagerCore
+import Orchestration
 import Protection
 import SwiftProtobuf
 import WarrenAPI
@@ -101,7 +102,9 @@ extension ManagerAPI {
     guard let left = try store.view.volumeIfAny(id), left.owner?.isSuperseded == true else {
       return try await unknownVolume(id)
     }
-    _ = try store.view.findNode(left.nodeID?.rawValue ?? "").idForVolumes()
+    guard store.view.isReady(left.nodeID) else {
+      throw WarrenError(.failedPrecondition, "\(left.placeText) is out of reach; try again when that node is up")
+    }
     return left.wire
   }
 
@@ -172,8 +175,12 @@ extension ClusterTask {
   /// As the API shows it.
   func answer(in view: StoreView) -> Warren_V1_Task {
     var task = self
+    func sharedData() -> VolumeBinding? {
+      guard sharesNetwork(among: view.services) else { return nil }
+      return DataGraph(view).dataInNetwork(of: self).map { VolumeBinding($0, at: "", pins: true) }
+    }
     // Clients of every release wait until a draining node has no task without a pinned binding.
-    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first {
+    if nodeID.flatMap(view.node)?.availability == .drain, !isPinned, var data = unpinnedData.first ?? sharedData() {
       data.pins = true
       let list = data.path.isEmpty ? \ClusterTask.volumes : \.paths
       task[keyPath: list] = self[keyPath: list].filter { $0.target != data.target } + [data]

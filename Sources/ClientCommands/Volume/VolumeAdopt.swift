@@ -9,7 +9,7 @@ struct VolumeAdopt: AsyncParsableCommand {
     commandName: "adopt", abstract: "Use data that is unknown or was left behind, or choose the node of a path.",
     discussion: example(
       "warren volume adopt 6ssf52wp0k062w7d28db", "warren volume adopt edge-2:/srv/db --service shop_db",
-      note: "If a volume of that name exists, its tasks are replaced, and the data that it had is listed as unknown."))
+      note: "If a volume of that name exists, its tasks are replaced, and the data that it had stays on its node."))
 
   @Argument(help: "Id of an unknown volume, name of an anonymous one that was left behind, or NODE:/PATH.")
   var id: String
@@ -33,6 +33,7 @@ struct VolumeAdopt: AsyncParsableCommand {
       return (before, answer.volume)
     }
     try format.print(volume, id: volume.id, text: "✓ Volume adopted on \(volume.nodeID): \(volume.name)\n")
+    if !service.isEmpty { Terminal.notes(["the service whose full name is \(service) gets it at its next deploy"]) }
     guard let old = before.first(where: { $0.id == volume.id && $0.dataID != volume.dataID }), old.hasData_p else {
       return
     }

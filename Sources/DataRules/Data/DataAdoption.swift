@@ -8,12 +8,12 @@ package enum DataAdoption {
   /// Does nothing for a service that has them.
   package static func adoptData(of id: ServiceID, in transaction: inout StoreTransaction) throws {
     guard let service = transaction.view.service(id), transaction.view.supports(.dataRecords) else { return }
-    let tasks = transaction.view.tasks(ofService: id).filter { $0.desiredState == .running && $0.isPlaced }
-    for task in tasks.sorted(by: { $0.slot < $1.slot }) where task.paths.isEmpty {
+    let tasks = transaction.view.tasks(ofService: id).filter { $0.isMeantToRun && $0.isPlaced }
+    for task in tasks.sorted(on: \.slot) where task.paths.isEmpty {
       try adoptPaths(of: task, service.spec, in: &transaction)
     }
     // A slot that is scaled away, or waits for its node, has only its pin.
-    for (slot, node) in service.pins.sorted(by: { $0.key < $1.key }) where !tasks.contains(where: { $0.slot == slot }) {
+    for (slot, node) in service.pins.sorted(on: \.key) where !tasks.contains(where: { $0.slot == slot }) {
       for path in service.spec.task.writtenPaths
       where PathRecords(transaction.view.volumes).claims(of: service.spec.name, slot: slot, on: path).isEmpty {
         try adopt(path, on: node, slot: slot, service.spec, hasData: true, in: &transaction)

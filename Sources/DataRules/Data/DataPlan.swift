@@ -87,13 +87,9 @@ package struct DataPlan: Sendable {
         let isHeld = transaction.view.tasks(using: [record]).contains {
           $0.serviceID == service.id && $0.revision == service.revision && $0.status.state == .running
         }
-        if let advice = StandbyGuards.lossAdvice(for: record, in: transaction.view) {
-          let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
-          findings.append(record.finding(.dataMissing, text))
-          continue
-        }
-        guard remakesPaths, !isHeld, service.spec.mode.replicas != 0 else {
-          let advice = "mount its disk, or start empty with: warren service update \(data.service) --force"
+        let standby = StandbyGuards.lossAdvice(for: record, in: transaction.view)
+        guard standby == nil, remakesPaths, !isHeld, service.spec.mode.replicas != 0 else {
+          let advice = standby ?? "mount its disk, or start empty with: warren service update \(data.service) --force"
           let text = "\(record.placeText) had data and is missing, so a new task of \(data.service) waits; \(advice)"
           findings.append(record.finding(.dataMissing, text))
           continue

@@ -48,6 +48,16 @@ package enum DataRelocation {
     guard let old = record.nodeID, old != node else { return }
     try VolumeRecords.stopUsers(of: [record], now: now, in: &transaction)
     let constraints = isRelative ? ["\(RelativePaths.constraint)\(old)": "\(RelativePaths.constraint)\(node)"] : [:]
+    // A rollback of the stack must not return to the old directory.
+    for var deploy in transaction.view.stackDeploys where isRelative {
+      for (index, spec) in deploy.services.enumerated()
+      where spec.task.container.mounts.contains(where: { $0.dataPath?.isWithin(record.path) == true }) {
+        deploy.services[index].task.placement.constraints = spec.task.placement.constraints.map {
+          constraints[$0] ?? $0
+        }
+      }
+      try transaction.put(deploy)
+    }
     for var service in (transaction.view.volumeUsers()[record.id] ?? []).compactMap(transaction.view.service(named:)) {
       service.follow(from: old, to: node) { constraints[$0] ?? $0 }
       try transaction.put(service)

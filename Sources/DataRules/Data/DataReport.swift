@@ -31,7 +31,7 @@ struct DataReport {
       !before.isEmpty || !after.isEmpty
       || services.contains { $0.spec.stack != nil || !$0.spec.task.writtenPaths.isEmpty }
     let undeclared = isNeeded ? view.services.filter { !declared.contains($0.id) && !$0.deleting } : []
-    others = undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.data)
+    others = undeclared.sorted(on: \.spec.name).flatMap(resolver.data)
   }
 
   /// - Throws: `failedPrecondition` when two tasks would write to one directory, and nothing asked for both.
@@ -39,7 +39,7 @@ struct DataReport {
     for (own, other) in newSharing() {
       guard let orphan = orphans.first(where: { $0.spec.name == other.service }) else { continue }
       // One that has no task yet will get one.
-      let tasks = view.tasks(ofService: orphan.id).filter { $0.desiredState == .running }
+      let tasks = view.wantedTasks(of: orphan)
       guard tasks.isEmpty ? orphan.spec.mode.replicas != 0 : tasks.contains(where: { !$0.status.state.isTerminal })
       else { continue }
       throw WarrenError(
@@ -239,7 +239,7 @@ struct DataReport {
     let undeclared = view.services.filter { !declared.contains($0.id) && !$0.deleting }
     let writers =
       others.filter(\.isWritten)
-      + undeclared.sorted { $0.spec.name < $1.spec.name }.flatMap(resolver.unplacedWrites)
+      + undeclared.sorted(on: \.spec.name).flatMap(resolver.unplacedWrites)
     let earlier =
       before.filter(\.isWritten) + declared.compactMap(base.service).flatMap(MountResolver(base).unplacedWrites)
     return own.flatMap { own in
@@ -252,9 +252,7 @@ struct DataReport {
   }
 
   private func sharing() -> [Finding] {
-    var seen: Set<String> = []
-    return newSharing().compactMap { own, other in
-      guard seen.insert("\(own.service) \(other.service) \(own.target)").inserted else { return nil }
+    newSharing().distinct { [$0.own.service, $0.other.service, $0.own.target] }.map { own, other in
       let stack = view.service(named: other.service)?.spec.stack.map { " of stack \($0)" } ?? ""
       let text =
         own.isCertain && other.isCertain

@@ -87,7 +87,7 @@ extension VolumeCopier {
     clock: any Clock<Duration> = .continuous
   ) async -> DataSurvey {
     let paths = Set(paths).sorted()
-    let workers = view.nodes.filter { $0.roles.contains(.worker) && $0.description.featureLevel >= .volumes }
+    let workers = view.nodes.filter { $0.isWorker && $0.description.featureLevel >= .volumes }
     return await withTaskGroup(of: (NodeID, NodeData?).self) { group in
       for node in workers {
         group.addTask { (node.id, try? await ask(node, paths, wait: node.state == .ready ? wait : .zero, clock)) }

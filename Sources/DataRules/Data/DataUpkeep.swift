@@ -70,7 +70,7 @@ package struct DataUpkeep: Sendable {
     var most = 0
     var quiet = Duration.zero
     while quiet < Self.nodeWait {
-      let workers = store.view.nodes.filter { $0.roles.contains(.worker) }
+      let workers = store.view.nodes.filter { $0.isWorker }
       let connected = workers.count { context.nodes.isConnected($0.id) }
       if connected == workers.count { return }
       quiet = connected > most || connected == 0 ? .zero : quiet + OperationContext.pollInterval

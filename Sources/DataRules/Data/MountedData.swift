@@ -32,9 +32,8 @@ package struct MountResolver {
     let slots = service.dataSlots
     var found: [MountedData] = []
     for mount in spec.task.container.mounts {
-      var seen: Set<String> = []
-      for record in slots.flatMap({ mounts.records(of: mount, slot: $0, service) }) {
-        guard seen.insert("\(record.id)/\(record.name)").inserted else { continue }
+      let records = slots.flatMap { mounts.records(of: mount, slot: $0, service) }
+      for record in records.distinct(by: { "\($0.id)/\($0.name)" }) {
         found.append(MountedData(service: spec.name, target: mount.target, record: record, isWritten: !mount.readOnly))
       }
     }
@@ -63,7 +62,7 @@ package struct MountResolver {
           && mounts.records(of: mount, slot: slot, service).first?.nodeID.flatMap(view.node) != nil
       }
       if isPlaced { return [] }
-      let nodes = view.nodes.filter { $0.roles.contains(.worker) && spec.allows($0.id, in: view) }
+      let nodes = view.nodes.filter { $0.isWorker && spec.allows($0.id, in: view) }
       return nodes.map(\.id).sorted().map { node in
         let record = ClusterVolume(id: VolumeID("\(node):\(path)"), path: path, on: node)
         return MountedData(service: spec.name, target: mount.target, record: record, isWritten: true, isCertain: false)

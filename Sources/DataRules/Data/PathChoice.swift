@@ -11,7 +11,8 @@ package struct PathChoice: Error, CustomStringConvertible {
   let slot: Int
   var candidates: Set<NodeID> = []
 
-  package var description: String { "the node of \(path) has to be chosen" }
+  package var description: String { "choose with 'warren volume adopt NODE:\(path) --service \(user)', and try again" }
+  private var user: String { slot == 0 ? service : "\(service).\(slot)" }
 
   /// The one refusal for a path that several nodes have, or may have.
   func refusal(_ survey: DataSurvey) -> WarrenError {
@@ -19,17 +20,19 @@ package struct PathChoice: Error, CustomStringConvertible {
       let detail = survey.nodes[node].map { $0.usage[path]?.text ?? "size unknown" }
       return "node \(node) (\(detail ?? "does not answer"))"
     }
-    let user = slot == 0 ? service : "\(service).\(slot)"
     return WarrenError(
       .failedPrecondition,
-      "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed; "
-        + "choose with 'warren volume adopt NODE:\(path) --service \(user)', then try again", cause: self)
+      "\(path) of \(user) may be on \(places.joined(separator: " or ")); nothing was changed", cause: self)
   }
 
   /// Moves the claim to this node. The service need not exist yet.
   package func choose(_ node: NodeID, _ survey: DataSurvey, in transaction: inout StoreTransaction)
     throws -> VolumeID
   {
+    guard survey.state(of: path, on: node) ?? .missing != .missing else {
+      throw WarrenError(
+        .failedPrecondition, "node \(node) is no worker that is up, or lacks \(path); to start empty there, create it")
+    }
     let existing = transaction.view.service(named: service)
     for var other in PathRecords(transaction.view.volumes)[path] where other.nodeID != node {
       // A claim of all slots becomes that of the first when the service spreads.

@@ -41,8 +41,7 @@ struct PathPlacement {
     let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
     for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
     for service in users { findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction) }
-    var seen: Set<Finding> = []
-    return findings.filter { seen.insert($0).inserted }
+    return findings.distinct(by: \.self)
   }
 
   private static func claimants(of service: ClusterService) -> [Claimant] {
@@ -187,7 +186,7 @@ struct PathPlacement {
     }) {
       return tied
     }
-    let running = companions.flatMap { view.tasks(ofService: $0.id) }.filter { $0.desiredState == .running }
+    let running = companions.flatMap(view.wantedTasks)
     let owner = running.first { $0.serviceName.lowercased() == service.spec.task.networkOf.lowercased() }
     let liked = [owner?.nodeID] + companions.map { resolver.anonymousNode(of: $0, slot: 1) }
     let prepared = preferringLocal(survey.nodes(where: path, is: .empty))
@@ -207,7 +206,7 @@ struct PathPlacement {
     let forAll = companions.filter { $0.id != service.id }.map(fitting).reduce(own) { $0.filter($1.contains) }
     let nodes = forAll.isEmpty ? own : forAll
     // A service that may run on one node only waits for that, whatever it is pinned to from an earlier template.
-    let allowed = view.nodes.filter { $0.roles.contains(.worker) && service.spec.allows($0.id, in: view) }.map(\.id)
+    let allowed = view.nodes.filter { $0.isWorker && service.spec.allows($0.id, in: view) }.map(\.id)
     let isBound =
       allowed.count == 1
       && service.spec.task.placement.constraints.contains(RelativePaths.constraint + allowed[0].rawValue)

@@ -29,7 +29,7 @@ struct PathReaders {
       if !claimed.isEmpty { possible = Set(claimed) }
       guard let source = sources.first else { continue }
       let running = transaction.view.tasks(ofService: service.id).filter {
-        $0.desiredState == .running && $0.revision == service.revision && $0.isPlaced
+        $0.isMeantToRun && $0.revision == service.revision && $0.isPlaced
       }
       let advice: String
       if claimed.isEmpty {

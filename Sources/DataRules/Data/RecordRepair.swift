@@ -123,6 +123,10 @@ struct RecordRepair {
       record.hold = nil
       try transaction.put(record)
     }
+    if record.isPath, occasion != .deploy, survey.copy(of: record) != nil {
+      record.hasData = true
+      try transaction.put(record)
+    }
     if record.isPath { return try followFailover(of: record, in: &transaction) }
     guard record.options.isEmpty, record.transfer == nil, record.disposal == nil else { return [] }
     let view = transaction.view
@@ -186,7 +190,7 @@ struct RecordRepair {
   /// A node does not know which service used a path, so the task stays, and only says that it may have old data.
   private func noteNewerPaths(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     var findings: [Finding] = []
-    for var task in transaction.view.tasks(ofService: service.id) where task.desiredState == .running && task.slot > 0 {
+    for var task in transaction.view.tasks(ofService: service.id) where task.isMeantToRun && task.slot > 0 {
       for record in task.paths.compactMap({ transaction.view.volume($0.volumeID) }) {
         let recorded = Set(PathRecords(transaction.view.volumes)[record.path].compactMap(\.nodeID))
         let others = survey.copies { $0.path == record.path }.filter { !recorded.contains($0.node) }
@@ -209,7 +213,7 @@ struct RecordRepair {
   private func followFailbacks(of service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
     let own = transaction.view.volumes.filter { $0.owner?.isOf(service) == true && $0.owner?.isRenewed == false }
     var findings: [Finding] = []
-    for var record in own.sorted(by: { $0.name < $1.name }) {
+    for var record in own.sorted(on: \.name) {
       guard let owner = record.owner, owner.isSuperseded, let node = record.nodeID, !survey.lacks(record),
         own.allSatisfy({
           $0.id == record.id || $0.owner?.isSameMount(as: owner) == false || lastUse(of: $0) < lastUse(of: record)

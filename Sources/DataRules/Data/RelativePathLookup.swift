@@ -69,7 +69,7 @@ struct RelativePathLookup {
 
   /// Other projects' records above or below the path. `subpath` is nil for those below it.
   func foreignRecords(of use: Use, in view: StoreView) -> [(record: ClusterVolume, subpath: String?)] {
-    view.volumes.sorted { $0.name < $1.name }.compactMap { record in
+    view.volumes.sorted(on: \.name).compactMap { record in
       guard let paths = record.overlap(with: use.origin, source: use.source, on: localNode) else { return nil }
       return (record, paths.record == paths.mount ? "" : paths.record.subpath(to: paths.mount))
     }
@@ -93,12 +93,12 @@ struct RelativePathLookup {
       else { return nil }
       return use.origin.path.subpath(to: origin.path).map { (record, $0) }
     }
-    return inner.sorted { $0.below < $1.below }
+    return inner.sorted(on: \.below)
   }
 
   /// Where `./data` is, if `./data/db` is a directory on a node.
   func parentOfRecord(_ use: Use, in view: StoreView) -> (path: String, node: NodeID)? {
-    for record in view.volumes.sorted(by: { $0.name < $1.name }) where record.isPath {
+    for record in view.volumes.sorted(on: \.name) where record.isPath {
       guard let origin = record.origin, origin.project == use.origin.project, let node = record.nodeID,
         let below = use.origin.path.subpath(to: origin.path), record.path.hasSuffix("/\(below)")
       else { continue }

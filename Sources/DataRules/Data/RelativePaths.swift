@@ -51,6 +51,10 @@ package struct RelativePaths {
       if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
         // It is not among the resolved paths, because the client must send no files into another project's data.
         rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
+        if record.nodeID != plan.localNode || !record.isPath {
+          let text = "\(use.text) is taken by its name for \(record.placeText); for the local files: --use-local"
+          findings.append(record.finding(.dataShared, "\(text) \(use.origin.path)"))
+        }
         continue
       }
       let spec = specs[use.service]
@@ -239,7 +243,9 @@ package struct RelativePaths {
       let constraint = Self.constraint + node.rawValue
       if !spec.task.placement.constraints.contains(constraint) { spec.task.placement.constraints.append(constraint) }
       let place = "\(use.text) is \(mount.source) on node \(node), so the service runs there"
-      if use.mount.hasContent, node != plan.localNode || mount.source != use.source {
+      if use.mount.hasContent, record.origin?.project == use.origin.project,
+        node != plan.localNode || mount.source != use.source
+      {
         let advice = "the files in \(use.source) are not used; to use them instead, deploy with --use-local"
         findings.append(record.finding(.dataLeftBehind, "\(place); \(advice) \(record.origin?.path ?? "PATH")"))
       } else {

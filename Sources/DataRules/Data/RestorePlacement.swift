@@ -21,7 +21,7 @@ package struct RestorePlacement {
   {
     let tied = graph.sameNode(as: records).records
     let given = confirmed ?? request.node ?? (records + tied).compactMap(\.nodeID).first(where: view.isReady)
-    let workers = view.nodes.filter { $0.roles.contains(.worker) }.map(\.id).sorted()
+    let workers = view.nodes.filter { $0.isWorker }.map(\.id).sorted()
     let candidates = given.map { [$0] } ?? workers
     let fitting = candidates.filter { obstacle(on: $0, to: records, with: tied) == nil }
     if let node = fitting.first(where: { $0 == home }) ?? view.emptiestNode(where: { fitting.contains($0.id) }) {

@@ -71,6 +71,7 @@ package enum VolumeRecords {
     volume.disposal = nil
     volume.usedAt = now
     try makeCurrent(volume, data: copy.dataID, on: node, now: now, in: &transaction)
+    if volume.kind == .anonymous { try StandbyGroups.stopFollowers(of: [volume], to: node, now: now, in: &transaction) }
     return volume.id
   }
 

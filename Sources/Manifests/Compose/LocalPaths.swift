@@ -125,6 +125,9 @@ package struct LocalPaths {
   /// - Parameter covering: the targets of the other mounts inside it.
   private mutating func addOriginal(of use: RelativePath, top: LocalTree.Item, copies: [String], covering: [String]) {
     let asCopy = "travels as a copy, so later edits need another deploy"
+    if home == nil, top.isDirectory, use.origin.path.hasPrefix("..") {
+      return set.warnings.append(use.remark("\(asCopy); it does not show what another stack writes there"))
+    }
     guard let home else { return set.notes.append(use.remark(asCopy)) }
     var path = LivePath(nodeID: home.node, source: use.mount.source, target: use.mount.target, copyTargets: copies)
     if top.isDirectory { path.inode = UInt64(top.status.st_ino) }

@@ -5,7 +5,7 @@ extension ServicePlanner {
   /// The task's node. A drain does not concern a task with data, so for that it is active.
   func node(of task: ClusterTask) -> ClusterNode? {
     guard var node = task.nodeID.flatMap({ nodes[$0] }) else { return nil }
-    if node.availability == .drain, task.staysDuringDrain {
+    if node.availability == .drain, task.staysDuringDrain || staying.contains(task.id) {
       node.availability = .active
       node.drainDeadline = nil
     }

@@ -18,6 +18,8 @@ package struct ServicePlanner {
   var wakeAt: Timestamp?
   /// Its rollout begins no further slot: a service that has to complete first has not.
   var isHeld = false
+  /// Tasks that another service's data keeps on a draining node.
+  var staying: [TaskID] = []
   /// Slots that come to the service's revision now, of those that have not.
   var turn: Set<Slot.Key> = []
   private let serviceBefore: ClusterService
@@ -34,10 +36,12 @@ package struct ServicePlanner {
   }
 
   package static func plan(
-    service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false, now: Timestamp, newID: @escaping () -> TaskID
+    service: ClusterService, tasks: [ClusterTask], nodes: NodeDirectory, isHeld: Bool = false, staying: [TaskID] = [],
+    now: Timestamp, newID: @escaping () -> TaskID
   ) -> ServicePlan {
     var planner = Self(service: service, tasks: tasks, nodes: nodes, now: now, newID: newID)
     planner.isHeld = isHeld || service.appliedControl.isStopped
+    planner.staying = staying
     planner.bringBackWhatIsAhead()
     planner.pinImages()
     planner.withdrawImageRequests()

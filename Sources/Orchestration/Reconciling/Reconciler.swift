@@ -67,7 +67,12 @@ package struct Reconciler {
     let applies = service.control != service.appliedControl && transaction.mayApplyControl(of: service)
     if applies { service.appliedControl = service.control }
     let tasks = transaction.tasks(ofService: service.id)
-    var plan = ServicePlanner.plan(service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, now: now, newID: newID)
+    let staying = tasks.filter { task in
+      task.isMeantToRun && task.nodeID.flatMap { nodes[$0] }?.availability == .drain
+        && task.sharesNetwork(among: transaction.services) && DataGraph(transaction).dataInNetwork(of: task) != nil
+    }
+    var plan = ServicePlanner.plan(
+      service: service, tasks: tasks, nodes: nodes, isHeld: isHeld, staying: staying.map(\.id), now: now, newID: newID)
     if begins || applies, plan.service == nil, !plan.removesService { plan.service = service }
     return plan
   }

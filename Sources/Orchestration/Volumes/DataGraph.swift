@@ -79,6 +79,14 @@ package struct DataGraph {
     }
   }
 
+  /// Data of a task that shares a network namespace with this one. During a drain it keeps both on its node.
+  package func dataInNetwork(of task: ClusterTask) -> ClusterVolume? {
+    let own = users.indices.filter { users[$0].service.id == task.serviceID && users[$0].slot == task.slot }
+    let group = closure(of: [], users: own, along: [.sharesNetwork]) { _ in false }
+    let uses = group.users.filter { $0.service.id != task.serviceID }.flatMap(\.uses)
+    return uses.first { $0.record.nodeID != nil && (task.nodeID == nil || $0.record.nodeID == task.nodeID) }?.record
+  }
+
   package func services(using records: [ClusterVolume]) -> [ClusterService] {
     let ids = Set(records.map(\.id))
     return users.filter { $0.uses.contains { ids.contains($0.record.id) } }.map(\.service)
@@ -204,5 +212,18 @@ package struct DataGraph {
         }
       }
     }
+  }
+}
+
+extension DataGraph {
+  init(_ transaction: some ReconcilerTransaction) {
+    self.init(services: transaction.services, records: Array(transaction.volumes), nodes: transaction.nodes.map(\.id))
+  }
+}
+
+extension ClusterTask {
+  /// Spares most tasks the cost of a graph.
+  package func sharesNetwork(among services: some Sequence<ClusterService>) -> Bool {
+    !spec.networkOf.isEmpty || services.contains { $0.spec.task.networkOf.lowercased() == serviceName.lowercased() }
   }
 }

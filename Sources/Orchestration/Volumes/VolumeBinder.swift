@@ -73,9 +73,7 @@ package struct VolumeBinder {
     for task in transaction.tasks where isVerifying && task.status.state == .running {
       if task.status.anonymousVolumes.isEmpty { plainImages.insert(task.spec.container.image) }
     }
-    makeGraph = {
-      DataGraph(services: transaction.services, records: Array(transaction.volumes), nodes: transaction.nodes.map(\.id))
-    }
+    makeGraph = { DataGraph(transaction) }
     makeWriters = { [nodes] in DepartingWriters(transaction.tasks, nodes: nodes, service: transaction.service) }
     service = transaction.service
     self.newID = newID
@@ -128,9 +126,9 @@ package struct VolumeBinder {
     // With a standby, an anonymous volume fails over, so its slot must not start empty elsewhere first.
     let guarded = current.filter { $0.standby != nil }
     demand.home = VolumeHome(of: task.spec, volumes: named + guarded, paths: anchors, pin: pin)
-    let mayBeTied = named.count { $0.options.isShared } < names.count
-    if demand.home == .anywhere, mayBeTied || networkOwners.contains(task.serviceName.lowercased()) {
-      followGroup(of: task, isRequired: mayBeTied, &demand)
+    if demand.home == .anywhere, named.count(where: \.options.isShared) < names.count { followGroup(of: task, &demand) }
+    if !task.spec.networkOf.isEmpty || networkOwners.contains(task.serviceName.lowercased()), !task.isOneOff {
+      demand.unpinned = demand.unpinned ?? graph.dataInNetwork(of: task)
     }
     let declared = service(task.serviceID)?.spec.standbys ?? [:]
     let standbys = named.compactMap(\.standby) + Array(declared.values)
@@ -149,7 +147,7 @@ package struct VolumeBinder {
   }
 
   /// The task's own data has no node yet, but that of a service which has to run beside it may have one.
-  private mutating func followGroup(of task: ClusterTask, isRequired: Bool, _ demand: inout Demand) {
+  private mutating func followGroup(of task: ClusterTask, _ demand: inout Demand) {
     let group = graph.sameNode(slot: (task.serviceID, task.slot))
     // By name, because an earlier task of this pass may have created or placed a volume.
     let names = group.users.flatMap { $0.service.volumeNames(ofSlot: $0.slot) }
@@ -162,7 +160,7 @@ package struct VolumeBinder {
     if case .node(let node, _) = home {
       // Only its own earlier template ties them, so its new constraints win.
       let isOwn = group.users.allSatisfy { $0.service.id == task.serviceID }
-      let isFree = !isRequired || isOwn && !task.spec.placement.constraints.isEmpty
+      let isFree = isOwn && !task.spec.placement.constraints.isEmpty
       demand.records += holding
       if isFree { demand.preferred = node } else { demand.home = home }
     }

@@ -11,6 +11,7 @@ compose h2:old "$(svc db /srv/db:/d)"
 is_refused() { ! tell "$@"; }
 check "the deploy is refused" is_refused deploy h2:old old
 check "with the candidates and the command" told 'h2 \([0-9].*B, modified 2.* h3 \(' 'adopt NODE:/srv/db --service old_db'
+check "a mistyped path is refused" is_refused api volume adopt h3:/srv/dbb --service old_db
 check "one is chosen" api volume adopt h3:/srv/db --service old_db
 check "the deploy goes through" deploy h2:old old
 check "with that data" has old_db /d of-h3
@@ -28,18 +29,20 @@ for host in h2 laptop; do
 done
 
 echo "  -- a database whose only storage is its image's VOLUME"
-IMAGE=web:volume check "it is created" create rows
-mark rows /www rows
+compose laptop:pg "$(IMAGE=web:volume svc db '')" "$(svc side '' '' "command: [sleep, '3600'], network_mode: 'service:db'")"
+check "it is deployed, with a sidecar" deploy laptop:pg pg
+mark pg_db /www rows
 home=$(copies rows) && home=${home%:*}
 check "its node is drained" tell api node drain "$home" --timeout 30s
-check "which says that it stays" told 'rows.1 stays and keeps running'
-check "with its data" has rows /www rows
+check "which says that it stays" told 'pg_db.1 stays and keeps running' 'pg_side.1 stays'
+check "with its data" has pg_db /www rows
 check "the node is activated" api node activate "$home"
 check "and lost" ends KILL "$home"
-check "the database starts elsewhere, empty" has rows /www none
+check "the database starts elsewhere, empty" has pg_db /www none
 way_back() { api status -o json | jq -er '.conditions[] | select(.kind == "data-left-behind").nextStep' || true; }
 names_way_back() { way_back | grep '^to get it back'; }
 check "status names the way back first" eventually 20 names_way_back
 check "the node returns" starts "$home" start
 check "the way back is taken" eventually 20 api volume adopt "$(way_back | grep -oP 'volume adopt \K[^ ;]+')"
-check "and the rows are there" has rows /www rows
+check "and the rows are there" has pg_db /www rows
+check "with the sidecar beside them" eventually 30 run pg_side true

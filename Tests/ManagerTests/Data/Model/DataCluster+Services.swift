@@ -45,6 +45,7 @@ extension DataCluster {
   @discardableResult
   func rollBack(stack: String) throws -> [Finding] {
     var deploy = try Deploy(rollingBack: stack, to: nil, in: view, sealer: sealer, newID: newID)
+    judge.rolledBack.insert(stack[...])
     // A rollback does not undo `--use-local`: the earlier deploy's relative paths mean today's data.
     let scope = judge.scope(ofRelativePathsIn: DataFile(stack: stack), isRenewed: false)
     for index in deploy.services.indices {
@@ -59,6 +60,7 @@ extension DataCluster {
     var service = try find(name)
     var plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(forRollbackOf: service, in: view)), now: now)
     plan.remakesPaths = false
+    judge.rolledBack.insert(name.prefix(while: \.isLetter))
     return try change([name]) {
       try update { transaction in
         try service.requireChangeable()

@@ -130,8 +130,8 @@ extension DataJudge {
         let isLeft =
           name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
         if isLeft { account.entries[name] = nil }
-        // A rollback may return to the directory from before `--use-local`.
-        if name.kind == .relative, !change.isDeploy, !name.scope.hasSuffix("/0") { release(name, ifSaidIn: findings) }
+        // A rollback may return to a directory that another has replaced, and the next deploy leaves that again.
+        if name.kind == .relative, rolledBack.contains(name.project) { release(name, ifSaidIn: findings) }
         // A restored store cannot attribute a path, nor see what is out of reach.
         if entry.isUnknownToStore, place.copy == nil && name.kind != .relative || !place.isInReach {
           release(name, ifSaidIn: findings)

@@ -181,7 +181,9 @@ extension DataJudge {
         name.kind == .path && name != ofStack
         && entries.contains { $0.key != name && $0.value.marker == entry.marker }
       let isUnplaced = !isSame && (wasShared || name.text.hasSuffix("device"))
-      if isUndone || isUntold || isUnplaced { release(name, ifSaidIn: findings) }
+      if isUndone || !isSame && name.isPath && splitScopes.contains(name.scope) || isUntold || isUnplaced {
+        release(name, ifSaidIn: findings)
+      }
     }
     for (stack, generation) in account.generations where backup.generations[stack] != generation {
       account.generations[stack] = generation + 1

@@ -43,6 +43,8 @@ final class DataJudge {
   var users: [DataName: Set<ServiceID>] = [:]
   /// What a restore of volumes has said that it could not bring along.
   var stranded: [Finding] = []
+  /// The stacks that have been rolled back, whole or in part.
+  var rolledBack: Set<Substring> = []
   var hasRestored = false
   /// The operator has undeleted or adopted a volume.
   var hasReturnedData = false
