@@ -4,7 +4,8 @@ import Testing
 /// A random operator against the managers' real decisions: docs/design/data.md.
 ///
 /// `WARREN_DATA_SEEDS=7` replays one seed, and `WARREN_DATA_SEEDS=1-2000` runs many.
-@Suite struct DataModelTests {
+/// One test at a time, because two would take both threads of a small machine from the tests that have deadlines.
+@Suite(.serialized) struct DataModelTests {
   private static let seeds: ClosedRange<UInt64> = {
     let text = ProcessInfo.processInfo.environment["WARREN_DATA_SEEDS"] ?? "1-100"
     let bounds = text.split(separator: "-").compactMap { UInt64($0) }
@@ -42,8 +43,9 @@ import Testing
   /// The search begins at a seed that is known to show the bug, and goes on in case the planner has changed since.
   @Test(arguments: SeededDataBug.allCases) func theJudgeCatches(_ bug: SeededDataBug) throws {
     let known: [SeededDataBug: UInt64] = [
-      .dropsClaims: 5, .skipsVerification: 7, .prunesByUsers: 22, .deletesCopies: 28, .hidesVolumeNote: 3,
-      .makesMissingPaths: 2, .makesMissingVolumes: 8,
+      .emptySurvey: 7, .dropsClaims: 11, .skipsVerification: 16, .prunesByUsers: 3, .deletesCopies: 28,
+      .keepsOldRecord: 6, .hidesSharing: 2, .hidesVolumeNote: 3, .makesMissingPaths: 7, .makesMissingVolumes: 5,
+      .doesNotWaitForWriters: 4,
     ]
     let seed = try (known[bug, default: 1]...200).first { seed in
       try DataRun(seed: seed, bug: bug).violation != nil && DataRun(seed: seed).violation == nil

@@ -43,7 +43,7 @@ extension DataCluster {
 
   /// The message with which the command is refused; empty if it is not.
   func refusal(_ command: () throws -> Void) throws -> String {
-    do { try command() } catch let error as WarrenError { return error.message }
+    do { try command() } catch let error as WarrenError { return error.description }
     return ""
   }
 
