@@ -244,10 +244,9 @@ let package = Package(
     library(
       "ManagerAPI",
       [
-        "Orchestration",
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
-        "Leader",
+        "Leader", "Orchestration",
         "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),

@@ -75,14 +75,15 @@ check "a database beside it" api volume create rows --node "$lost"
 create db --mount rows:/data >/dev/null 2>&1
 run db 'echo row >/data/table'
 check "a drain says what stays" says 'db.1 stays' api node drain "$lost" --deadline 1m
-check "an anonymous volume does not hold a task" runs_on cache "$left"
-check "service ps says where it is" says "on node $lost" api service ps cache
-check "and so does an event" says left-behind api events --kind volume
+check "an anonymous volume holds its task, too" runs_on cache "$lost"
 check "leave is refused, and names the volumes" refuses 1 'rows' w "$lost" leave
 api node activate "$lost" >/dev/null
 fleet_cut "$lost"
 check "a task waits for its node" eventually 30 says 'volume rows is there' api service ps db
 check "and so does a pinned one" runs_on pinned "$lost"
+check "one with an anonymous volume starts elsewhere" eventually 30 runs_on cache "$left"
+check "service ps says where that is" says "on node $lost" api service ps cache
+check "and so does an event" eventually 10 says left-behind api events --kind volume
 check "release asks first" refuses 1 'not confirmed' api volume release rows </dev/null
 check "release" api volume release rows --yes
 check "lets it start empty" eventually 30 prints db 'ls /data; echo end' end

@@ -1,9 +1,9 @@
 import ClusterModel
 import ClusterStore
-@testable import ManagerCore
 import WarrenProto
 
 @testable import DataRules
+@testable import ManagerCore
 @testable import Protection
 
 /// Standbys, failovers, and backups of volumes. Each command makes the transactions of its operation, and the model
