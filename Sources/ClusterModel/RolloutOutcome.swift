@@ -1,4 +1,4 @@
-/// What has become of a rollout that somebody waits for.
+/// The outcome of a rollout that a client waits for.
 package struct RolloutOutcome {
   /// A rollback has taken its place.
   package let isUndone: Bool

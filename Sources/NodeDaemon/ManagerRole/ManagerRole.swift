@@ -113,7 +113,7 @@ struct ManagerRole: NodeRole {
   /// The API as others reach it: the port, what it shows there, and whom it believes.
   /// - Throws: when something else listens there.
   private func apiNetwork() throws -> APIServer.Network? {
-    // Without a certificate nobody can be let in; the log says already why there is none.
+    // No client is accepted without a certificate; the log says why it is missing.
     if credentials.value == nil { return nil }
     let address = configuration.apiListener
     let listener = try apiPorts?.second ?? TCPListener(host: address.host, port: address.port)
