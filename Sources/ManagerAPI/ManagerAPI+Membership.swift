@@ -84,7 +84,11 @@ extension ManagerAPI {
         notes = try rules.demotion(of: node, force: request.force)
         try Self.countOnOthers(than: node, &transaction)
         // A manager drains itself as this machine's administrator, and activates itself as the worker that it becomes.
-        if node.isManager { (node.roles, node.forced, node.drainedByAdministrator) = ([.worker], request.force, false) }
+        if node.isManager {
+          node.roles = [.worker]
+          node.forced = request.force
+          node.drainedByAdministrator = false
+        }
       }
       if node != stored { try transaction.put(node) }
       return (node, notes)

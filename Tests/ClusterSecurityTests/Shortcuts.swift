@@ -11,7 +11,8 @@ extension AdminContext {
     let identity = try NodeIdentity(cluster: authority.cluster, node: NodeID(name), role: .admin)
     let key = P256.Signing.PrivateKey()
     let chain = try authority.issue(identity, for: key.publicKey, now: now, validity: defaultValidity)
-    return try AdminContext(addresses: addresses, credentials: NodeCredentials(chain: chain, key: key, trust: authority.trust))
+    return try AdminContext(
+      addresses: addresses, credentials: NodeCredentials(chain: chain, key: key, trust: authority.trust))
   }
 }
 

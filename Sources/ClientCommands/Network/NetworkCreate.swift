@@ -20,7 +20,9 @@ struct NetworkCreate: AsyncParsableCommand {
   func run() async throws {
     try ClusterNetwork.validate(name: name)
     let request = Warren_V1_CreateNetworkRequest.with {
-      ($0.name, $0.internal, $0.requestID) = (name, isInternal, newRequestID())
+      $0.name = name
+      $0.internal = isInternal
+      $0.requestID = newRequestID()
       $0.labels = label.byKey
     }
     let network = try await options.call(needing: .networks) {

@@ -32,7 +32,8 @@ struct NodeRebalance: AsyncParsableCommand {
       try format.print(response, id: response.moves.map(\.taskID).joined(separator: "\n"), text: lines.joined())
       if dryRun || waiting.detach { return }
       try await VerdictWait(rolling: response.services.map { ApplyResult(service: $0) }, client, options).wait {
-        if format.isText, !$0.service.control.stopped { Terminal.line("✓ Service rebalanced: \($0.service.spec.name)") }
+        guard format.isText, !$0.service.control.stopped else { return }
+        Terminal.line("✓ Service rebalanced: \($0.service.spec.name)")
       }
     }
   }

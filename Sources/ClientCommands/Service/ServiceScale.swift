@@ -43,7 +43,9 @@ struct ServiceScale: AsyncParsableCommand {
 
   private func scale(_ name: String, to replicas: Int, _ client: WarrenClient) async throws -> Warren_V1_Service {
     let request = Warren_V1_UpdateServiceRequest.with {
-      ($0.id, $0.replicas, $0.requestID) = (name, UInt32(replicas), newRequestID())
+      $0.id = name
+      $0.replicas = UInt32(replicas)
+      $0.requestID = newRequestID()
     }
     let answer = try await client.call { try await $0.updateService(request, options: options.callOptions) }
     let service = answer.service

@@ -22,7 +22,10 @@ struct VolumeCreate: AsyncParsableCommand {
 
   func run() async throws {
     var request = Warren_V1_CreateVolumeRequest.with {
-      ($0.name, $0.nodeID, $0.driver, $0.requestID) = (name, node, driver, newRequestID())
+      $0.name = name
+      $0.nodeID = node
+      $0.driver = driver
+      $0.requestID = newRequestID()
       $0.labels = label.byKey
     }
     for option in opt {

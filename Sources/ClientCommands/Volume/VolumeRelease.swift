@@ -28,7 +28,10 @@ struct VolumeRelease: AsyncParsableCommand {
       } else if !volume.nodeID.isEmpty {
         try confirmation.require("Give up the data of \(volume.name) on node \(volume.nodeID), and start its tasks with an empty volume?")
       }
-      let request = Warren_V1_ReleaseVolumeRequest.with { ($0.id, $0.requestID) = (volume.id, newRequestID()) }
+      let request = Warren_V1_ReleaseVolumeRequest.with {
+        $0.id = volume.id
+        $0.requestID = newRequestID()
+      }
       let answer = try await client.call { try await $0.releaseVolume(request, options: options.callOptions) }
       try [Finding](wire: answer.findings).printAboutData()
       let isKept = volume.path.isEmpty || volume.hold == .lost

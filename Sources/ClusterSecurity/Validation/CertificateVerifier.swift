@@ -31,7 +31,8 @@ package struct CertificateVerifier: Sendable {
     let certificates = try Self.parse(presented)
     guard let leaf = certificates.first else { throw .missing }
     let claim = leaf.claimedIdentity
-    let (start, end) = (Timestamp(leaf.notValidBefore), leaf.expiresAt)
+    let start = Timestamp(leaf.notValidBefore)
+    let end = leaf.expiresAt
     // Whose certificate it is comes before whether it is old: who showed it cannot be told apart otherwise.
     guard start <= end, let chain = await path(from: leaf, through: certificates.dropFirst(), at: min(max(now, start), end)) else {
       throw .untrusted(claims: claim, issuer: leaf.issuer.description)

@@ -22,7 +22,8 @@ package enum VolumeRecords {
     if let users = transaction.view.volumeUsers()[volume.id] {
       throw WarrenError(
         .failedPrecondition,
-        "volume \(volume.name) is in use by \(users.count == 1 ? "service" : "services") \(users.joined(separator: ", ")); "
+        "volume \(volume.name) is in use by \(users.count == 1 ? "service" : "services") "
+          + "\(users.joined(separator: ", ")); "
           + "nothing was deleted; delete the service, or remove the mount with 'warren service update --mount-rm'")
     }
     try discard(volume, now: now, in: &transaction)
@@ -119,7 +120,10 @@ package enum VolumeRecords {
       try transaction.put(service)
     }
     var volume = volume
-    (volume.dataID, volume.nodeID, volume.hasData, volume.transfer) = (data, node, node != nil, nil)
+    volume.dataID = data
+    volume.nodeID = node
+    volume.hasData = node != nil
+    volume.transfer = nil
     volume.hold = nil
     // Its slot's next task makes another.
     if volume.kind == .anonymous, node == nil { try transaction.remove(volume) } else { try transaction.put(volume) }
@@ -134,7 +138,8 @@ package enum VolumeRecords {
 
   package static func stop(_ tasks: [ClusterTask], now: Timestamp, in transaction: inout StoreTransaction) throws {
     for var task in tasks where task.isMeantToRun {
-      (task.desiredState, task.retiredAt) = (.shutdown, now)
+      task.desiredState = .shutdown
+      task.retiredAt = now
       try transaction.put(task)
     }
   }
@@ -180,7 +185,8 @@ extension ClusterVolume {
 
   package func requireUnlocked() throws(WarrenError) {
     if let transfer {
-      throw WarrenError(.failedPrecondition, "volume \(name) is being \(transfer.action); nothing was changed; try again afterwards")
+      throw WarrenError(
+        .failedPrecondition, "volume \(name) is being \(transfer.action); nothing was changed; try again afterwards")
     }
   }
 
@@ -200,7 +206,8 @@ extension ClusterVolume {
     if options.isEmpty { return }
     throw WarrenError(
       .failedPrecondition,
-      "volume \(name) cannot be \(action); it is a mount of type \(options.type), whose data Warren does not keep; use that directly")
+      "volume \(name) cannot be \(action); it is a mount of type \(options.type), "
+        + "whose data Warren does not keep; use that directly")
   }
 }
 

@@ -55,8 +55,11 @@ extension StoreView {
 
   private func names(usedBy service: ClusterService) -> [String] {
     if let replicas = service.spec.mode.replicas { return (1...max(replicas, 1)).flatMap(service.volumeNames) }
-    let task = ClusterTask(id: "", serviceID: service.id, serviceName: service.spec.name, slot: 0, revision: 0, spec: service.spec.task)
-    return nodes.flatMap { node in service.volumeSources.map(TaskTemplate(task, on: node).expand).flatMap { [$0, "\($0)@\(node.id)"] } }
+    let task = ClusterTask(
+      id: "", serviceID: service.id, serviceName: service.spec.name, slot: 0, revision: 0, spec: service.spec.task)
+    return nodes.flatMap { node in
+      service.volumeSources.map(TaskTemplate(task, on: node).expand).flatMap { [$0, "\($0)@\(node.id)"] }
+    }
   }
 
   /// Whether a directory is a volume's, or is about to become one.

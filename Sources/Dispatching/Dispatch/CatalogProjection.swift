@@ -37,7 +37,8 @@ package enum CatalogProjection {
     return Changes(updated: latest.values.compactMap(\.self), removed: latest.filter { $0.value == nil }.map(\.key))
   }
 
-  /// Whether a proxy may still send to a task that is to stop, and has another to send to instead. Proxies choose services by label.
+  /// Whether a proxy may still send to a task that is to stop, and has another to send to instead.
+  /// Proxies choose services by label.
   static func lingers(_ task: ClusterTask, reach: IngressReach, in view: StoreView) -> Bool {
     if task.run != nil { return false }
     guard !task.isMeantToRun, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,

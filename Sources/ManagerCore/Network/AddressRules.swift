@@ -13,7 +13,8 @@ package enum AddressRules {
       else { return }
       try transaction.raiseFeatureLevel(to: .networks)
       guard var cluster = transaction.view.cluster else { return }
-      (cluster.range, cluster.requestedRange) = (range, nil)
+      cluster.range = range
+      cluster.requestedRange = nil
       try transaction.put(cluster)
     }
     let view = transaction.view

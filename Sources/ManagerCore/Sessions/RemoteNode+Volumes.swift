@@ -8,12 +8,18 @@ extension RemoteNode {
   private static let mostNotes = 10
 
   func listVolumes(_ data: String?, withSizes: Bool) async throws -> [VolumeCopy] {
-    try await volumes(.listVolumes(.with { ($0.dataID, $0.sizes) = (data ?? "", withSizes) }))
+    var request = Warren_V1_VolumeOperation()
+    request.dataID = data ?? ""
+    request.sizes = withSizes
+    return try await volumes(.listVolumes(request))
   }
 
   func exportVolume(_ data: String, exclusive: Bool, to write: ArchiveWriter) async throws -> ExportConsistency {
     var consistency: ExportConsistency = exclusive ? .consistent : .live(reason: "its node runs an older version")
-    try await perform(.exportVolume(.with { ($0.dataID, $0.exclusive) = (data, exclusive) })) { output in
+    var request = Warren_V1_VolumeOperation()
+    request.dataID = data
+    request.exclusive = exclusive
+    try await perform(.exportVolume(request)) { output in
       if case .archive(let piece) = output { try await write(Array(piece)) }
       if case .exported(let reported) = output { consistency = ExportConsistency(wire: reported) }
     }

@@ -132,7 +132,9 @@ package struct ServicePlanner {
     }
     let current = members.compactMap { tasks[$0.id] }
     let successors = current.filter { !$0.isMeantToRun || !mayStayForNow($0, template, beside: wanted) }
-    if leaving.allSatisfy(canMove), !successors.contains(where: { $0.isMeantToRun || isStopping($0) }) { create(slot, template) }
+    if leaving.allSatisfy(canMove), !successors.contains(where: { $0.isMeantToRun || isStopping($0) }) {
+      create(slot, template)
+    }
     trimHistory(current)
   }
 

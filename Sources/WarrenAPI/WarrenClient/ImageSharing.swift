@@ -18,7 +18,10 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         if hasBegun.withLockedValue({ $0 }) { try await Task.sleep(for: .seconds(3600)) }
         return CancellationError()
       } _: {
-        try await self.shareImage(.with { ($0.reference, $0.nodeID) = (reference, node.rawValue) }) { response in
+        var request = Warren_V1_ShareImageRequest()
+        request.reference = reference
+        request.nodeID = node.rawValue
+        try await self.shareImage(request) { response in
           for try await _ in response.messages { hasBegun.withLockedValue { $0 = true } }
         }
       }

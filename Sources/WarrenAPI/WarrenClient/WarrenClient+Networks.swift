@@ -8,7 +8,10 @@ extension WarrenClient {
   }
 
   package func deleteNetwork(_ network: Warren_V1_Network, _ options: CallOptions) async throws -> Warren_V1_DeleteNetworkResponse {
-    let request = Warren_V1_DeleteNetworkRequest.with { ($0.id, $0.requestID) = (network.id, newRequestID()) }
+    let request = Warren_V1_DeleteNetworkRequest.with {
+      $0.id = network.id
+      $0.requestID = newRequestID()
+    }
     return try await call { try await $0.deleteNetwork(request, options: options) }
   }
 

@@ -35,7 +35,9 @@ extension WarrenClient {
     _ kind: ClusterSecret.Kind, _ name: String, _ options: CallOptions
   ) async throws -> Warren_V1_DeleteSecretResponse {
     let request = Warren_V1_DeleteSecretRequest.with {
-      ($0.kind, $0.id, $0.requestID) = (kind.wire, name, newRequestID())
+      $0.kind = kind.wire
+      $0.id = name
+      $0.requestID = newRequestID()
     }
     return try await call(needing: .secrets) { try await $0.deleteSecret(request, options: options) }
   }

@@ -8,7 +8,10 @@ extension WarrenClient {
   }
 
   package func delete(_ service: Warren_V1_Service, _ options: CallOptions) async throws -> Warren_V1_DeleteServiceResponse {
-    let request = Warren_V1_DeleteServiceRequest.with { ($0.id, $0.requestID) = (service.id, newRequestID()) }
+    let request = Warren_V1_DeleteServiceRequest.with {
+      $0.id = service.id
+      $0.requestID = newRequestID()
+    }
     return try await call { try await $0.deleteService(request, options: options) }
   }
 

@@ -6,7 +6,10 @@ extension ClusterVolume {
   package init(wire: Warren_V1_Volume) throws(WarrenError) {
     self.init(id: Identifier(wire.id), name: wire.name, driver: wire.driver)
     (meta, labels, options) = (Meta(wire: wire.meta), wire.labels, VolumeOptions(wire.options))
-    (nodeID, dataID, hasData, bindings) = (NodeID(wire: wire.nodeID), wire.dataID, wire.hasData_p, wire.bindings)
+    nodeID = NodeID(wire: wire.nodeID)
+    dataID = wire.dataID
+    hasData = wire.hasData_p
+    bindings = wire.bindings
     if wire.hasOwner { owner = Owner(wire: wire.owner) }
     if wire.hasTransfer { transfer = Transfer(action: wire.transfer.action, dataID: wire.transfer.dataID, term: wire.transfer.term) }
     if wire.hold != .unspecified { hold = try Hold(wire: wire.hold, field: "Volume.hold") }

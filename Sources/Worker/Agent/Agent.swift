@@ -139,7 +139,8 @@ package actor Agent {
   }
 
   private func image(of supervisor: TaskSupervisor) -> String {
-    let (task, status) = (supervisor.firstTask, latestStatus(of: supervisor))
+    let task = supervisor.firstTask
+    let status = latestStatus(of: supervisor)
     return task.spec.container.image(pinnedTo: task.imageDigest.isEmpty ? status.imageDigest : task.imageDigest)
   }
 
