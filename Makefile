@@ -8,8 +8,9 @@ SWIFT ?= scripts/swift.sh
 # One flag set for every release build: another one would compile all of it again (docs/adr/0002-binary-size.md).
 # `make build STRIP=` keeps the symbols, for a profiler, and only links again.
 STRIP := -Xlinker -s
-RELEASE_FLAGS := -c release --static-swift-stdlib --disable-local-rpath -debug-info-format none \
-  $(STRIP) -Xlinker --no-export-dynamic
+# It has a directory of its own, because SwiftPM locks one for each build, and test-all runs both kinds at once.
+RELEASE_FLAGS := -c release --scratch-path .build-optimized --static-swift-stdlib --disable-local-rpath \
+  -debug-info-format none $(STRIP) -Xlinker --no-export-dynamic
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -92,4 +93,4 @@ deps:
 	@scripts/dependencies.sh build
 
 clean: ## remove what builds made
-	rm -rf .build bin dist
+	rm -rf .build .build-optimized bin dist

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # build.sh DIRECTORY: builds DIRECTORY/bin/warren from the workspace. setup.sh runs it as root in the first VM.
-# It uses the same container image as CI. DIRECTORY/.build is kept, so later builds are incremental.
+# It uses the same container image as CI. DIRECTORY/.build-optimized is kept, so later builds are incremental.
 set -euo pipefail
 directory=${1:?usage: build.sh DIRECTORY}
 image=swift:6.3-bookworm
@@ -12,7 +12,7 @@ fi
 
 # The workspace is read-only, so the build uses a copy.
 mkdir -p "$directory"
-find "$directory" -mindepth 1 -maxdepth 1 ! -name .build -exec rm -rf {} +
+find "$directory" -mindepth 1 -maxdepth 1 ! -name .build-optimized -exec rm -rf {} +
 tar -C /mnt/warren -c --exclude='./.build*' --exclude=./.git --exclude=./bin . | tar -C "$directory" -x --no-same-owner
 chmod 0755 "$directory"
 
