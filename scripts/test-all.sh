@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated standin release e2e mutants containerd faults compose upgrade lima package clone vm"
+all="test generated standin containerd faults release e2e mutants compose upgrade lima package clone vm"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 seed=$(commit_seed)
@@ -14,8 +14,12 @@ seed=$(commit_seed)
 # wants 'PART|PART...': whether any of them is to run.
 wants() { [[ " ${parts[*]} " =~ \ ($1)\  ]]; }
 
-need_released() { build_once "build-$1" test/compatibility/released-binary.sh "$1"; }
-need_release() { build_once build-release make --no-print-directory build; }
+# need_build NAME: waits for a build that runs in the background.
+need_build() {
+  await "$1"
+  stop_if_failed
+}
+need_release() { need_build build-release; }
 
 generated_checksums() {
   find Sources \( -name '*.pb.swift' -o -name '*.grpc.swift' \) -print0 | sort -z | xargs -0r sha256sum
@@ -34,7 +38,16 @@ purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
 if wants 'e2e|compose|package'; then purposes+=(conda); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
-# In the order of $all: the first four need the machine to themselves, and the rest run beside e2e, which mostly waits.
+# The first five parts need neither build, and leave much processor time unused.
+if wants 'release|e2e|compose|upgrade|lima|package|clone|vm'; then
+  start_idle build-release make --no-print-directory build
+fi
+if wants 'e2e|upgrade'; then
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  start_idle build-earlier bash -ec \
+    'for release in test/compatibility/releases/*; do test/compatibility/released-binary.sh "${release##*/}"; done'
+fi
+# In the order of $all. The parts after e2e run beside it, because it mostly waits.
 for part in $all; do
   wants "$part" || continue
   case $part in
@@ -53,8 +66,8 @@ for part in $all; do
     e2e)
       need_release
       required browser scripts/dependencies.sh browser
-      need_released 0.2.0
-      start e2e test/e2e/run.sh --test-all bin/warren
+      need_build build-earlier
+      start e2e env E2E_RUNNERS="${E2E_RUNNERS:-4}" test/e2e/run.sh --test-all bin/warren
       ;;
     compose)
       need_release
@@ -73,8 +86,8 @@ for part in $all; do
       ;;
     upgrade)
       need_release
+      need_build build-earlier
       for release in test/compatibility/releases/*; do
-        need_released "${release##*/}"
         step "upgrade-${release##*/}" test/compatibility/upgrade.sh bin/warren "${release##*/}"
       done
       ;;
