@@ -102,8 +102,9 @@ check "docker ps" grep -E 'traefik:v3.*Up.*443->443/tcp.*traefik_traefik.1' <(do
 check "a write says why it is refused" refuses 1 'read-only' docker service rm plain
 jq -n '{scrape_configs: [("tasks", "services", "nodes") |
   {job_name: ., scrape_interval: "1h", dockerswarm_sd_configs: [{host: "unix:///run/warren/docker.sock", role: .}]}]}' >"$MACHINE/prometheus.yml"
-on h1 "$(program prometheus)" --config.file "$MACHINE/prometheus.yml" --storage.tsdb.path "$MACHINE/tsdb" --web.listen-address 127.0.0.1:9099 \
-  >"$log/prometheus.log" 2>&1 &
+prometheus=$(program prometheus)
+on h1 "$prometheus" --config.file "$MACHINE/prometheus.yml" --storage.tsdb.path "$MACHINE/tsdb" \
+  --web.listen-address 127.0.0.1:9099 >"$log/prometheus.log" 2>&1 &
 disown
 has_targets() {
   on h1 curl -fsS 127.0.0.1:9099/api/v1/targets | jq -r '.data.activeTargets[].discoveredLabels.__address__' >"$log/targets"
