@@ -9,6 +9,8 @@ let settings: [SwiftSetting] =
   [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
+    // In Swift 6.3.1 this pass releases a value twice: docs/adr/0002-binary-size.md.
+    .unsafeFlags(["-Xllvm", "-sil-disable-pass=loop-invariant-code-motion"], .when(configuration: .release)),
   ] + (strict ? [.treatAllWarnings(as: .error)] : [])
 
 // docs/adr/0002-binary-size.md
