@@ -20,6 +20,8 @@ package struct Restic: Sendable {
   package static let shortTimeout = Duration.seconds(40)
   package static let longTimeout = Duration.seconds(48 * 3600)
   private static let lockInterval = Duration.seconds(3)
+  /// restic may exit before it has passed on why ssh failed, so ssh writes that to this file.
+  private static let sshLog = "ssh.log"
 
   let access: BackupAccess
   package let repository: String
@@ -97,8 +99,9 @@ package struct Restic: Sendable {
       log.value.withLock { for line in $0.lines.add(piece) { $0.messages.add(line) } }
     }
     func messages() -> ResticMessages {
+      let ssh = FileManager.default.contents(atPath: "\(files.path)/\(Self.sshLog)") ?? Data()
       // The last line may lack its line feed.
-      note([UInt8(ascii: "\n")])
+      note([UInt8(ascii: "\n")] + ssh.suffix(4096))
       return log.value.withLock { $0.messages }
     }
     do {
@@ -124,6 +127,7 @@ package struct Restic: Sendable {
     let cache = cacheDirectory.map { ["--cache-dir", $0, "--cleanup-cache"] } ?? ["--no-cache"]
     guard case .sftp(let user, let host, let port) = try RepositoryLocation(access.repository) else { return cache }
     var ssh = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes -o ConnectTimeout=15 -o ServerAliveInterval=15"
+    ssh += " -E \(try write([], Self.sshLog))"
     if !access.sshKey.isEmpty {
       ssh += " -o IdentitiesOnly=yes -i \(try write(Array("\(access.sshKey)\n".utf8), "key"))"
     }
