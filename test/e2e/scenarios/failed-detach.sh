@@ -49,7 +49,9 @@ check "the command fails" not detach
 check "with the session's error" says "last error: h1:8080: connection refused" cat "$log/detach"
 check "and what is left to do" says "warren node remove h2 --force" cat "$log/detach"
 check "the daemon had made rules" on h2 grep warren /run/systemd/tables
-check "no link, table or rule is left" equal "$(on h2 sh -c 'ip -o link; nft list ruleset' | grep warren)" ""
+# warren_no_router stays as long as forwarding does. It is there only if the test's host had forwarding off.
+traces() { on h2 sh -c 'ip -o link; nft list ruleset' | grep warren | grep -v warren_no_router; }
+check "no link, table or rule is left" equal "$(traces)" ""
 check "the advice works" api node remove h2 --force
 on h2 iptables -F OUTPUT
 check "and the machine can join again" starts h2 worker start --manager h1:8080 --node-id h2 --token "$token"
