@@ -21,9 +21,9 @@ extension ServicePlanner {
     }
     let settled = Set(placed.filter(\.spec.pinsSlots).map(\.slot))
     for task in placed.sorted(by: { Self.isNewer($1, $0) }) where !settled.contains(task.slot) {
-      // It has no data there, and its successor could never start there.
+      // Its successor could never start there. A volume that it still mounts holds it without a pin.
       let isExcluded = task.nodeID.flatMap { nodes[$0] }.map(rules.match) == false
-      if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty { continue }
+      if isExcluded, task.spec.writableBinds.isEmpty, task.volumes.isEmpty || !service.spec.task.pin { continue }
       service.pins[task.slot] = task.nodeID
     }
   }

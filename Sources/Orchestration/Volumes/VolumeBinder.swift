@@ -296,6 +296,9 @@ package struct VolumeBinder {
     let claims = paths.claims(of: task.serviceName, slot: task.slot, on: path)
     guard claims.isEmpty, mount.readOnly, task.slot > 0, !task.spec.pinsSlots, task.spec.namedVolumes.isEmpty,
       anonymousVolumes(of: task).allSatisfy({ $0.standby == nil }),
+      task.spec.container.mounts.compactMap(\.dataPath).allSatisfy({
+        paths.claims(of: task.serviceName, slot: task.slot, on: $0).isEmpty
+      }),
       task.spec.placement.constraints.isEmpty, let stack = service(task.serviceID)?.spec.stack
     else { return claims }
     // A reader that 0.2.0 deployed has no claim yet. It follows its stack's writer.
