@@ -55,6 +55,12 @@ package struct RestorePlacement {
     let arriving = records.filter { $0.nodeID != id }
     if arriving.isEmpty, view.isReady(id) { return nil }
     if let obstacle = node.obstacleToVolumes { return obstacle }
+    for record in arriving {
+      guard let home = record.nodeID, view.node(home) != nil else { continue }
+      if record.name.hasSuffix("@\(home)") || record.owner?.slot == 0 {
+        return "a global service mounts it only on node \(home) (--as NEW gives a copy)"
+      }
+    }
     // A deploy has added these for the relative paths, and they follow the data.
     let own = tied.filter { $0.kind == .relativePath }.map { "\(RelativePaths.constraint)\($0.nodeID ?? "")" }
     for spec in graph.services(using: tied).map(\.spec) {

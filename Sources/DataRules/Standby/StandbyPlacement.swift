@@ -198,6 +198,7 @@ extension ClusterVolume {
     case .superseded: "it is superseded data; give \(superseded?.volume ?? name) a standby instead"
     case .mount: "it is a mount whose data Warren does not keep; use a plain volume"
     case .absolutePath: "it is an absolute path; use a volume or a relative path"
+    case .anonymous where owner?.slot == 0: "its global service has one on each node"
     default: isRetired ? "no task will mount it again; see: warren volume list" : nil
     }
   }

@@ -61,6 +61,10 @@ package enum StandbyPolicies {
     if needsPrimary, let node = volume.nodeID, !view.isReady(node) {
       throw refusal("its node \(node) is down; bring that back first")
     }
+    // With a standby, an anonymous volume holds its slot on its node.
+    if needsPrimary, let conflict = VolumeUsage.conflicts(ofUsersOf: volume.id, in: view).first {
+      throw refusal(conflict)
+    }
     if change.failover == .auto, let obstacle = placement.obstacleToAuto {
       throw WarrenError(.failedPrecondition, "volume \(volume.name) cannot fail over automatically; \(obstacle)")
     }

@@ -100,6 +100,11 @@ package enum VolumeRecords {
     try stop(ofSlot.filter { !$0.uses(data: data) }, now: now, in: &transaction)
     for var other in transaction.view.volumes where other.id != volume.id && other.isCurrent(for: owner, on: node) {
       try stopUsers(of: [other], now: now, in: &transaction)
+      // The standby is that of the slot's data. A failover of the replaced volume would bring that back.
+      if other.standby != nil, var heir = transaction.view.volume(volume.id), heir.standby == nil {
+        swap(&heir.standby, &other.standby)
+        try transaction.put(heir)
+      }
       other.owner?.isSuperseded = true
       try transaction.put(other)
     }
