@@ -89,10 +89,8 @@ extension ManagerAPI {
       }
       try transaction.put(service)
       try transaction.remember("ChangeRollout", requestID: request.requestID, object: service.id.rawValue)
-      var plan = dataPlan(survey)
-      plan.remakesPaths = false
       guard isRollback else { return (service, []) }
-      let data = try plan.apply(to: [service.id], in: &transaction)
+      let data = try dataPlan(survey).apply(toRollbackOf: service, in: &transaction)
       return (service, data + (try IngressRules.claimHosts(of: [service.id], in: &transaction)))
     }
     let view = store.view

@@ -74,8 +74,7 @@ extension ManagerAPI {
       try StandbyGuards.requireNoStandby(toRelease: volume, in: transaction.view)
       guard volume.nodeID != nil else { throw WarrenError(.failedPrecondition, "volume \(volume.name) is on no node; there is nothing to release") }
       try transaction.remember("ReleaseVolume", requestID: request.requestID, object: volume.id.rawValue)
-      if volume.isPath { return (volume.id, try dataPlan(survey).release(volume, in: &transaction)) }
-      return (volume.id, try VolumeRecords.release(volume, now: store.now(), in: &transaction))
+      return (volume.id, try dataPlan(survey).release(volume, in: &transaction))
     }
     return .with {
       $0.volume = (try? answer(id)) ?? .with { $0.id = id.rawValue }

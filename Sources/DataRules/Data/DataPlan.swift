@@ -1,6 +1,7 @@
 package import ClusterModel
 package import ClusterStore
 import ManagerCore
+import Orchestration
 
 /// Decides which data the mounts of changed services get, and says what that means: docs/design/data.md. Pure.
 ///
@@ -122,8 +123,30 @@ extension DataPlan {
     return findings.filter { $0.kind != .dataKept || !isSameTemplate }
   }
 
-  /// Forgets a path, so that its users start on another node. The files stay where they are.
+  package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
+    // The Compose file may have given the volume options, without which its task would get a plain directory.
+    for name in service.spec.task.namedVolumes.map(\.source) where service.spec.project != nil && !name.contains("{") {
+      guard transaction.view.volume(named: name) == nil else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "service \(service.spec.name) cannot be rolled back; volume \(name) has been deleted; "
+          + "bring it back with 'warren volume undelete \(name)', or deploy its Compose file again")
+    }
+    var plan = self
+    plan.remakesPaths = false
+    return try plan.apply(to: [service.id], in: &transaction)
+  }
+
+  /// Gives up a volume or a path, so that its users start on another node. The files stay where they are.
   package func release(_ record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
+    if record.isPath { return try release(path: record, in: &transaction) }
+    let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
+    let findings = try VolumeRecords.release(record, now: now, in: &transaction)
+    let report = DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey)
+    return findings + report.sharing()
+  }
+
+  private func release(path record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {
     if record.hold == .lost { return [try DataRelocation.releaseLost(path: record, now: now, in: &transaction)] }
     if let origin = record.origin {
       let path = origin.path.isEmpty ? "PATH" : origin.path
@@ -153,6 +176,12 @@ extension DataPlan {
     let findings = try plan.apply(to: ids, in: &transaction)
     for service in ids.compactMap(transaction.view.service) {
       try VolumeUsage.checkVolumes(of: service, in: transaction.view)
+      let again = PathRecords(transaction.view.volumes)[record.path].first { $0.nodeID == record.nodeID }
+      guard again?.hasUser(service.spec.name) == true else { continue }
+      throw WarrenError(
+        .failedPrecondition,
+        "\(record.placeText) cannot be released; \(service.spec.name) has other data on that node; "
+          + "move or release that first")
     }
     return findings.filter { $0.kind != .dataKept }
   }

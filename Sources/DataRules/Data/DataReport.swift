@@ -251,7 +251,7 @@ struct DataReport {
     }
   }
 
-  private func sharing() -> [Finding] {
+  func sharing() -> [Finding] {
     newSharing().distinct { [$0.own.service, $0.other.service, $0.own.target] }.map { own, other in
       let stack = view.service(named: other.service)?.spec.stack.map { " of stack \($0)" } ?? ""
       let text =

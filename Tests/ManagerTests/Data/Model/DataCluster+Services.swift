@@ -58,15 +58,14 @@ extension DataCluster {
   @discardableResult
   func rollBack(service name: String) throws -> [Finding] {
     var service = try find(name)
-    var plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(forRollbackOf: service, in: view)), now: now)
-    plan.remakesPaths = false
+    let plan = DataPlan(survey: ask(DataSurvey.pathsToSurvey(forRollbackOf: service, in: view)), now: now)
     judge.rolledBack.insert(name.prefix(while: \.isLetter))
     return try change([name]) {
       try update { transaction in
         try service.requireChangeable()
         try service.rollBack(to: nil, at: now)
         try transaction.put(service)
-        return try plan.apply(to: [service.id], in: &transaction)
+        return try plan.apply(toRollbackOf: service, in: &transaction)
       }
     }
   }

@@ -84,11 +84,9 @@ extension DataCluster {
     guard let node = volume.nodeID else { throw WarrenError(.failedPrecondition, "it is on no node") }
     try StandbyGuards.requireNoStandby(toRelease: volume, in: view)
     let plan = DataPlan(survey: ask(volume.isPath ? [volume.path] : nil), now: now)
-    return try change(volume.isPath ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
+    return try change(volume.hostPath != nil ? view.volumeUsers()[volume.id] ?? [] : [], givesUp: true) {
       let before = view
-      let findings = try update {
-        try volume.isPath ? plan.release(volume, in: &$0) : VolumeRecords.release(volume, now: now, in: &$0)
-      }
+      let findings = try update { try plan.release(volume, in: &$0) }
       let directory = volume.directory
       if volume.options.isEmpty { try judge.checkRelease(of: directory, on: node, before, findings) }
       judge.noteGivenUp(volume.name, at: directory, on: node)
