@@ -30,6 +30,11 @@ package struct DataSurvey: Sendable {
     nodes.filter { $0.value.paths[path] == state }.keys.sorted()
   }
 
+  /// After a restore these have data that the store may not know, also if its disk is not mounted now.
+  func nodes(thatHaveUsed path: String, in view: StoreView) -> [NodeID] {
+    view.cluster?.restoration == nil ? [] : strays(in: view) { $0.path == path }.map(\.node)
+  }
+
   /// The directory that the record names, or its node's note of its path. It may be in the trash.
   func copy(of volume: ClusterVolume) -> VolumeCopy? {
     volume.nodeID.flatMap { nodes[$0] }?.copies.first { $0.dataID == volume.dataID }

@@ -52,7 +52,8 @@ package struct DataUpkeep: Sendable {
       cluster.verifiesData || cluster.restoration != nil || store.view.volumes.contains(where: { $0.hold == .lost })
     else { return .done }
     if cluster.verifiesData { try await awaitWorkers() }
-    let survey = await context.nodes.survey(paths: [], in: store.view, clock: context.clock)
+    let paths = Self.pathsToVerify(in: store.view)
+    let survey = await context.nodes.survey(paths: paths, in: store.view, clock: context.clock)
     let repair = RecordRepair(
       survey: survey, now: store.now(), occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in Self.subjectsOfRepair(in: store.view) {
@@ -81,6 +82,7 @@ package struct DataUpkeep: Sendable {
 
   /// The data goes first, so that a leader that is lost in between leaves only a record to remove.
   private func dispose() async throws -> LeaderLoop.Next {
+    try await context.update { try Self.keepRolledBackVolumes(in: &$0) }
     let view = store.view
     var isDone = true
     for volume in view.volumes where volume.disposal != nil {
@@ -111,9 +113,27 @@ extension DataUpkeep {
     }.map(\.id).sorted()
   }
 
+  /// A rollback can leave a task running with a volume that was to be renewed. That stays its data.
+  static func keepRolledBackVolumes(in transaction: inout StoreTransaction) throws {
+    for var volume in transaction.view.volumes where volume.disposal != nil {
+      let view = transaction.view
+      guard let owner = volume.owner, owner.isRenewed, let node = volume.nodeID,
+        let service = view.service(named: owner.serviceName), service.rollout?.kind == .rollback, !service.isRolling,
+        view.tasks(using: [volume]).contains(where: { $0.isMeantToRun && $0.serviceID == service.id && !$0.isOneOff })
+      else { continue }
+      volume.owner?.isRenewed = false
+      volume.owner?.isSuperseded = view.volumes.contains { $0.isCurrent(for: owner, on: node) }
+      volume.disposal = nil
+      try transaction.put(volume)
+    }
+  }
+
   static func isDisposable(_ volume: ClusterVolume, in view: StoreView) -> Bool {
     volume.transfer == nil && view.volumeUsers()[volume.id] == nil
   }
+
+  /// Those of volumes with `o=bind`, whose use a node does not note.
+  static func pathsToVerify(in view: StoreView) -> Set<String> { Set(view.volumes.compactMap(\.options.boundPath)) }
 
   static func subjectsOfRepair(in view: StoreView) -> [RecordRepair.Subject] {
     view.volumes.map(\.id).sorted().map { .volume($0) } + view.services.map(\.id).sorted().map { .service($0) } + [

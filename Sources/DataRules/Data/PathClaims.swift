@@ -14,7 +14,8 @@ enum PathClaims {
     var record =
       existing.first { $0.hasUser(user.service) } ?? existing.first
       ?? ClusterVolume(id: .random(), path: path, on: node)
-    if survey.state(of: path, on: node) == .hasContent { record.hasData = true }
+    let isNoted = survey.nodes(thatHaveUsed: path, in: transaction.view).contains(node)
+    if isNoted || survey.state(of: path, on: node) == .hasContent { record.hasData = true }
     if user.slot == 0 || !record.hasUser(user.service, slot: 0) { record.addUser(user) }
     try transaction.put(record)
     return record

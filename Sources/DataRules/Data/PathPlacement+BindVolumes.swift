@@ -15,8 +15,8 @@ extension PathPlacement {
       // If the slot's other data is on a node without the directory, this makes the conflict show.
       let home = MountResolver(transaction.view).home(of: service, slot: 1).node
       defer {
-        if let node = volume.nodeID ?? home, transaction.view.cluster?.restoration != nil {
-          let others = survey.nodes(where: path, is: .hasContent).filter { $0 != node }
+        if transaction.view.cluster?.restoration != nil {
+          let others = survey.nodes(where: path, is: .hasContent).filter { $0 != volume.nodeID ?? home }
           findings += others.prefix(5).map {
             ClusterVolume(id: "", path: path, on: $0).leftBehind(by: service.spec.name)
           }

@@ -100,6 +100,11 @@ struct PathPlacement {
         }
         record.removeUser(name)
         try PathClaims.unpin([name], from: node, in: &transaction)
+      } else if !record.hasData, record.origin == nil, survey.state(of: record.path, on: node) == .missing,
+        !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
+      {
+        // The restored backup is older than the path's first use.
+        record.removeUser(name)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
         record.removeUser(name, slot: 0)
         record.addUser(ClusterVolume.User(service.spec, slot: 1))
@@ -163,13 +168,12 @@ struct PathPlacement {
     if !service.spec.task.pin { service.pins = [:] }
     let home = resolver.home(of: service, slot: claimant.firstSlot).node
     let ofStack = recordedNodes(of: path, for: claimant, in: view) { record in
-      record.lastUsers.contains { user in
+      if let origin = record.origin, origin.project == service.spec.project { return true }
+      return record.lastUsers.contains { user in
         user.stack == service.spec.stack || services.contains { $0.spec.name == user.service }
       }
     }
-    // A volume that all slots use holds them together, also before it has a node.
-    let common = Set(service.volumeNames(ofSlot: 1)).intersection(service.volumeNames(ofSlot: 2))
-    if claimant.slot > 1, common.contains(where: { view.volume(named: $0)?.options.isShared != true }) {
+    if claimant.slot > 1, view.commonVolume(of: service) != nil {
       return home ?? resolver.home(of: service, slot: 1).node
     }
     // Further slots were asked to spread, so they only take what a slot has had.
@@ -179,7 +183,7 @@ struct PathPlacement {
     if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
     if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
     // Without records, because the claims of this deploy are not all made yet.
-    let group = DataGraph(services: services, records: [], nodes: []).sameNode(slot: (service.id, 1))
+    let group = DataGraph(services: view.services, records: [], nodes: []).sameNode(slot: (service.id, 1))
     let companions = [service] + group.users.filter { $0.slot == 1 && $0.service.id != service.id }.map(\.service)
     if let tied = companions.lazy.compactMap({ resolver.home(of: $0, slot: 1).node }).first(where: {
       service.spec.allows($0, in: view) && !plan.abandoned.contains($0)
@@ -251,13 +255,15 @@ struct PathPlacement {
       return $0.hasData && path.isWithin($0.path) && $0.nodeID.flatMap(view.node) != nil && !isReleased
     }
     let records = PathRecords(view.volumes)
-    let filled = survey.nodes(where: path, is: .hasContent).filter(usableNodes(for: claimant, path, in: view))
+    let isUsable = usableNodes(for: claimant, path, in: view)
+    let filled = survey.nodes(where: path, is: .hasContent).filter(isUsable)
     let noted = survey.copies { $0.path == path }.map(\.node).filter(filled.contains)
     // A record of a directory above it says little, if another node has the path itself.
     let likely = recorded.filter {
       survey.state(of: path, on: $0) != .missing || records[path].map(\.nodeID).contains($0)
     }
     return likely + noted + preferringLocal(filled) + recorded
+      + survey.nodes(thatHaveUsed: path, in: view).filter(isUsable)
   }
 
   /// Those with this very path first, then those of the same slot, and of them the one that was used last.

@@ -40,9 +40,11 @@ struct RecordRepair {
     let strays = survey.copies { _ in true }.compactMap { found -> Finding? in
       if let known = view.volumes.first(where: { $0.dataID == found.copy.dataID && $0.nodeID == found.node }) {
         // A node does not note which service has mounted a path.
-        guard known.isRetired || paths[known.path].count > 1 && found.usedAt > known.usedAt ?? .epoch else {
-          return nil
+        let hasOtherWriter = view.services.contains {
+          $0.spec.task.writtenPaths.contains(known.path) && !known.hasUser($0.spec.name)
         }
+        let isOpen = paths[known.path].count > 1 || hasOtherWriter
+        guard known.isRetired || isOpen && found.usedAt > known.usedAt ?? .epoch else { return nil }
         return known.finding(
           .dataLeftBehind, "the restored backup does not say which service last had \(known.placeText)")
       }
@@ -50,8 +52,15 @@ struct RecordRepair {
       record.name = found.copy.name
       return record.finding(.dataLeftBehind, "the restored cluster does not use \(record.placeText)")
     }
+    let unbound = view.volumes.sorted(on: \.name).flatMap { volume -> [Finding] in
+      guard let path = volume.options.boundPath, let own = volume.nodeID else { return [] }
+      return survey.nodes(where: path, is: .hasContent).filter { $0 != own }.map { node in
+        let text = "the restored cluster uses \(volume.placeText), but node \(node) has files in \(path) too"
+        return ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)
+      }
+    }
     let later = "a node that joined after the restored backup is asked for its data only when it connects"
-    return strays + [Finding(.dataMissing, ObjectName(.volume, ""), text: later)]
+    return strays + unbound + [Finding(.dataMissing, ObjectName(.volume, ""), text: later)]
       + survey.silent.sorted().map { node in
         let text = "node \(node) could not be asked for data that is newer than the restored backup"
         return Finding(.dataMissing, ObjectName(.volume, ""), on: node, text: text)
@@ -238,8 +247,7 @@ struct RecordRepair {
         (try? ClusterVolume.validate(name: found.copy.name)) != nil
       else { continue }
       let rivals = transaction.view.volumes.filter {
-        $0.owner?.isCurrent == true && $0.owner?.isSameMount(as: owner) == true
-          && (owner.slot > 0 || $0.nodeID == found.node)
+        $0.isCurrent(for: owner, on: found.node) || $0.owner.map { $0.isRenewed && $0.isSameMount(as: owner) } == true
       }
       if occasion != .restore, !transaction.view.tasks(using: rivals).isEmpty { continue }
       guard rivals.allSatisfy({ lastUse(of: $0) < found.usedAt }) else { continue }
@@ -262,13 +270,13 @@ extension DataSurvey {
   func successor(of record: ClusterVolume, in transaction: StoreTransaction) -> NodeID? {
     let view = transaction.view
     guard let path = record.hostPath, let old = record.nodeID, view.node(old) == nil else { return nil }
-    let taken = Set(PathRecords(view.volumes)[record.path].compactMap(\.nodeID))
     // The transaction may have followed the machine with its other volumes already.
     let ofOld = Set(transaction.base.volumes.filter { $0.nodeID == old }.map(\.dataID))
     let noted = (copies { $0.dataID == record.dataID } + copies { ofOld.contains($0.dataID) }).map(\.node)
-    let filled = nodes(where: path, is: .hasContent)
-    let possible = filled.filter { !taken.contains($0) }
-    return noted.first { state(of: path, on: $0) != .missing }
-      ?? (possible.count == 1 && silent.isEmpty ? possible.first : nil)
+    guard noted.isEmpty else { return noted.first { state(of: path, on: $0) != .missing } }
+    // A node that has mounted the path has other data in it.
+    let taken = copies { $0.path == path }.map(\.node) + PathRecords(view.volumes)[record.path].compactMap(\.nodeID)
+    let possible = nodes(where: path, is: .hasContent).filter { !taken.contains($0) }
+    return possible.count == 1 && silent.isEmpty ? possible.first : nil
   }
 }

@@ -44,10 +44,12 @@ package struct RelativePaths {
     }
     // A directory before what is in it, which then shares its record.
     uses = uses.enumerated().sorted { ($0.1.source.count, $0.0) < ($1.1.source.count, $1.0) }.map(\.1)
-    // Those with a record come first, because a new one has to be where its service already is.
+    // Those with data come first, because a new one has to be where its service already is.
     let view = transaction.view
     let known = uses.filter { lookup.find(for: $0, in: view) != nil }
-    for use in known + uses.filter({ lookup.find(for: $0, in: view) == nil }) {
+    let unknown = uses.filter { lookup.find(for: $0, in: view) == nil }
+    let found = unknown.reversed().filter { stray(of: $0, in: view) != nil }
+    for use in known + found + unknown.filter({ stray(of: $0, in: view) == nil }) {
       if let (record, subpath) = lookup.borrowedRecord(for: use, in: transaction.view) {
         // It is not among the resolved paths, because the client must send no files into another project's data.
         rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
@@ -59,6 +61,12 @@ package struct RelativePaths {
       }
       let spec = specs[use.service]
       let (record, subpath) = try record(for: use, of: spec, in: &transaction)
+      if record.isPath, let node = record.nodeID, !use.spec.allows(node, in: transaction.view) {
+        throw WarrenError(
+          .failedPrecondition,
+          "\(use.text) is \(record.placeText), which its constraints exclude; nothing was changed; "
+            + "change them, or deploy from an allowed node with --use-local \(use.origin.path)")
+      }
       resolved += rewrite(use, as: record, subpath: subpath, in: &specs[use.service])
       for (other, _) in lookup.foreignRecords(of: use, in: transaction.view) where !other.overlaps(record) {
         let advice = other.isPath ? "mount it by its absolute path" : "mount that as an external volume"
@@ -175,7 +183,7 @@ package struct RelativePaths {
   ) throws -> ClusterVolume {
     let view = transaction.view
     var record = ClusterVolume(id: .random(), name: use.origin.name)
-    let stray = isFresh ? nil : plan.survey.strays(in: view) { $0.name == record.name }.first
+    let stray = isFresh ? nil : stray(of: use, in: view)
     let inner = lookup.copies(inside: use, in: view)
     if let stray, !stray.copy.path.isEmpty {
       record = directory(stray.copy.path, on: stray.node, in: view)
@@ -184,6 +192,11 @@ package struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
+    } else if !isFresh, stray == nil, let other = unrecordedDirectory(of: use, in: view) {
+      throw WarrenError(
+        .failedPrecondition,
+        "\(use.text) may be \(other.copy.path) on node \(other.node), which was used after the restored backup; "
+          + "nothing was changed; deploy from there, or leave that behind with --use-local \(use.origin.path)")
     } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
       record.hasData = record.hasData || use.mount.hasContent
@@ -209,6 +222,18 @@ package struct RelativePaths {
     let created = ObjectName(.volume, record.name)
     if !record.isPath, stray == nil { findings.append(Finding(.created, created)) }
     return record
+  }
+
+  /// Its data, if only a node knows of that.
+  private func stray(of use: Use, in view: StoreView) -> DataSurvey.Found? {
+    plan.survey.strays(in: view) { $0.name == use.origin.name }.first
+  }
+
+  /// A node notes a path inside a relative one by its absolute name only.
+  private func unrecordedDirectory(of use: Use, in view: StoreView) -> DataSurvey.Found? {
+    guard view.cluster?.restoration != nil, !use.mount.usesLocal, use.origin.path.hasPrefix("./") else { return nil }
+    let strays = plan.survey.strays(in: view) { $0.name == $0.path && $0.path.hasSuffix(use.origin.path.dropFirst()) }
+    return strays.contains { $0.node == plan.localNode && $0.copy.path == use.source } ? nil : strays.first
   }
 
   /// The record that the path has as an absolute one, or a new one.

@@ -62,6 +62,13 @@ extension StoreView {
     }
   }
 
+  /// The name of a volume that all slots use. It holds them together, also before it has a node.
+  func commonVolume(of service: ClusterService) -> String? {
+    service.volumeNames(ofSlot: 1).filter(service.volumeNames(ofSlot: 2).contains).first {
+      volume(named: $0)?.options.isShared != true
+    }
+  }
+
   /// Whether a directory is a volume's, or is about to become one.
   package func knows(data: String, on node: NodeID, countsStoppingTasks: Bool = true) -> Bool {
     volumes.contains { $0.dataID == data && $0.nodeID == node || $0.transfer?.dataID == data }
@@ -103,8 +110,15 @@ package enum VolumeUsage {
       return
     }
     let resolver = MountResolver(view)
+    let common = view.commonVolume(of: service)
+    var first: NodeID?
     for slot in 1...replicas {
-      guard case .conflict(let reason) = resolver.home(of: service, slot: slot) else { continue }
+      var home = resolver.home(of: service, slot: slot)
+      first = first ?? home.node
+      if let common, let first, case .node(let node, let reason) = home, node != first {
+        home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(first)")
+      }
+      guard case .conflict(let reason) = home else { continue }
       throw WarrenError(
         .failedPrecondition,
         "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "

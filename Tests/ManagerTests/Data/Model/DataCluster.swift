@@ -154,6 +154,7 @@ final class DataCluster {
 
   /// As `DataUpkeep` does.
   private func disposeOfVolumes() throws {
+    try update { try DataUpkeep.keepRolledBackVolumes(in: &$0) }
     for volume in view.volumes where volume.disposal != nil && DataUpkeep.isDisposable(volume, in: view) {
       if let location = volume.location(toTrash: volume.disposal == .trash, now: now), view.node(location.node) != nil {
         guard reach(location.node) != nil else { continue }
@@ -177,7 +178,8 @@ final class DataCluster {
       return []
     }
     var findings: [Finding] = []
-    let repair = RecordRepair(survey: survey([]), now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
+    let survey = survey(DataUpkeep.pathsToVerify(in: view))
+    let repair = RecordRepair(survey: survey, now: now, occasion: cluster.verifiesData ? .restore : .returnOfNode)
     for subject in DataUpkeep.subjectsOfRepair(in: view) where bug != .skipsVerification {
       findings += try update { try repair.repair(subject, in: &$0) }
     }
