@@ -58,6 +58,9 @@ struct DataAccount {
   /// Paths of a stack that its services have on different nodes, because the operator has asked for that.
   var splitPaths: Set<DataName> = []
 
+  /// Paths whose data a command has left behind, and has said so.
+  var leftPaths: Set<DataName> = []
+
   /// - Parameter node: where a global service's task is.
   func uses(of task: TaskSpec, service: String, slot: Int, node: NodeID?) -> [DataUse] {
     let own = slot > 0 ? "\(service).\(slot)" : "\(service).\(node ?? "")"
@@ -70,7 +73,7 @@ struct DataAccount {
       if mount.kind == .volume {
         let text = mount.source.replacing("{{.Task.Slot}}", with: "\(slot)")
         let name = DataName(kind: .volume, scope: slot > 0 ? "" : node?.rawValue ?? "", text: text)
-        return DataUse(name: name, target: mount.target)
+        return DataUse(name: name, target: mount.target, isWritten: !mount.readOnly)
       }
       var name = DataName(kind: .path, scope: own, text: mount.source)
       // The replicas of a Compose service share a path, unless they were asked to spread or have had their own.

@@ -129,7 +129,10 @@ extension DataJudge {
           && !service.spec.allows(node: change.after.node(place.machine.id))
         let isLeft =
           name.kind == .path && (isExcluded || change.givesUp) && mentions(findings, [.dataLeftBehind], place)
-        if isLeft { account.entries[name] = nil }
+        if isLeft {
+          account.entries[name] = nil
+          account.leftPaths.insert(name)
+        }
         // A rollback may return to a directory that another has replaced, and the next deploy leaves that again.
         if name.kind == .relative, rolledBack.contains(name.project) { release(name, ifSaidIn: findings) }
         // A restored store cannot attribute a path, nor see what is out of reach.

@@ -128,6 +128,8 @@ extension DataJudge {
     hasReturnedData = true
     for old in markers(in: directory, on: node).sorted() {
       guard let place = place(of: old), place.machine !== target || directory != copy else { continue }
+      // The copy has the files that cover those of an unmounted disk.
+      if place.isHidden, place.machine.disk.markers[place.directory] != nil { continue }
       let isSaid = findings.contains { [.kept, .dataLeftBehind].contains($0.kind) && $0.node == node }
       let wasStranded = stranded.contains(where: place.isNamed)
       guard isSaid || wasStranded || place.copy?.deletedAt != nil else {
@@ -173,7 +175,9 @@ extension DataJudge {
       // A path's node is in the store only, so a restore undoes a release, a spread and `--use-local`.
       let isUndone =
         name.isPath && !isSame
-        && backup.entries.keys.contains { $0.kind == name.kind && $0.project == name.project && $0.text == name.text }
+        && backup.leftPaths.union(backup.entries.keys).contains {
+          $0.kind == name.kind && $0.project == name.project && $0.text == name.text
+        }
       let isUntold = !entry.isConfirmed || place(of: entry.marker)?.isInReach != true && !isSame
       account.entries[name]?.isUnknownToStore = !isSame || old?.isUnknownToStore == true
       let ofStack = DataName(kind: .path, scope: String(name.project), text: name.text)
