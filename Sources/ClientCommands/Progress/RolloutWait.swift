@@ -1,16 +1,14 @@
 import ClusterModel
 import CommandKit
 import GRPCCore
-import ServiceLifecycle
 import SwiftProtobuf
-import UnixSignals
 import WarrenAPI
 import WarrenProto
 
 /// Waits until a rollout has come to its end, or to where it waits to be promoted, and draws the way there.
 struct RolloutWait {
   let client: WarrenClient
-  let timeout: Duration
+  let options: GlobalOptions
 
   /// - Returns: the service as it is then.
   /// - Throws: `failedPrecondition` when it was paused, rolled back or replaced by another, with the reason and the last lines of the container
@@ -18,21 +16,13 @@ struct RolloutWait {
   @discardableResult
   func wait(for service: Warren_V1_Service) async throws -> Warren_V1_Service {
     let name = service.spec.name
-    let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
-    return try await withThrowingTaskGroup(of: Warren_V1_Service?.self) { group in
-      group.addTask {
-        do { return try await withDeadline(timeout) { try await follow(service) } } catch is DeadlineExceeded {
-          throw try await lateness(of: service)
-        }
+    let stopped = "stopped waiting for \(name); the rollout goes on; see 'warren service history \(name)'"
+    return try await untilInterrupted(with: WarrenError(.cancelled, stopped), reportsSignal: false) {
+      do {
+        return try await withDeadline(options.convergenceTimeout) { try await follow(service) }
+      } catch is DeadlineExceeded {
+        throw try await lateness(of: service)
       }
-      group.addTask {
-        for await _ in signals {
-          throw WarrenError(.cancelled, "stopped waiting for \(name); the rollout goes on; see 'warren service history \(name)'")
-        }
-        return nil
-      }
-      defer { group.cancelAll() }
-      return try await group.next().flatMap(\.self) ?? service
     }
   }
 
@@ -42,7 +32,8 @@ struct RolloutWait {
     let why = reasons.isEmpty ? "new tasks run, but not for long enough yet" : reasons.prefix(3).joined(separator: ", ")
     return WarrenError(
       .deadlineExceeded,
-      "\(name) did not get there within \(DurationText.format(timeout)); \(why); the rollout goes on; see 'warren service ps \(name)'")
+      "\(name) did not get there within \(DurationText.format(options.convergenceTimeout)); \(why); "
+        + "the rollout goes on; see 'warren service ps \(name)'")
   }
 
   private func follow(_ asked: Warren_V1_Service) async throws -> Warren_V1_Service {

@@ -31,7 +31,7 @@ struct ServiceRollback: AsyncParsableCommand {
       findings.printAboutData()
       try await noteHeldDependants(of: service, client)
       if !waiting.detach {
-        try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
+        try await RolloutWait(client: client, options: options).wait(for: service)
         try await client.reportAnonymousVolumes(of: [service], after: findings, options.callOptions)
       }
       let head = waiting.detach ? "Rollback of \(service.spec.name) has begun" : "✓ Service rolled back: \(service.spec.name)"

@@ -99,7 +99,7 @@ struct ServiceUpdate: AsyncParsableCommand, ServiceVerb {
     if !waiting.detach {
       // One that is paused has not succeeded because it is asked for again.
       if isRollout || old.rollout?.state == .running || old.rollout?.state == .paused && spec == old.spec {
-        service = try await RolloutWait(client: client, timeout: options.convergenceTimeout).wait(for: service)
+        service = try await RolloutWait(client: client, options: options).wait(for: service)
       } else if spec.mode != old.spec.mode || releasePins {
         try await client.wait(for: service, until: .running(replicas: spec.mode.replicas), options)
       }

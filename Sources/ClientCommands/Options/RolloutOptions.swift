@@ -1,0 +1,21 @@
+import ArgumentParser
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+/// What `service resume` and `promote` share.
+struct RolloutOptions: ParsableArguments {
+  @Argument(help: "Name or id of the service.", completion: .serviceNames) var name: String
+  @OptionGroup var waiting: WaitOptions
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  func run(_ action: Warren_V1_ChangeRolloutRequest.OneOf_Action, result: String) async throws {
+    try await options.withClient { client in
+      var service = try await client.changeRollout(name, action, options.callOptions).service
+      if !waiting.detach { service = try await RolloutWait(client: client, options: options).wait(for: service) }
+      let head = "✓ Rollout \(waiting.detach ? result : service.rollout.progressWord): \(service.spec.name)\n"
+      try format.print(service, id: service.id, text: head + service.whatNext)
+    }
+  }
+}
