@@ -11,7 +11,8 @@ struct ContextDirectory {
 
   let path: String
 
-  init(_ environment: Environment = .process) throws(WarrenError) {
+  init() throws(WarrenError) {
+    let environment = Environment.process
     if let own = environment["XDG_CONFIG_HOME"] {
       path = "\(own)/warren"
     } else if let home = environment["HOME"] {

@@ -14,10 +14,8 @@ struct IngressConfig: AsyncParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() async throws {
-    try await options.withClient { client in
-      let ingress = try await client.ingress(options.callOptions)
-      if !ingress.hasSettings { Terminal.warnings(ingress.problems) }
-      try format.print(ingress, id: ingress.proxy.id, text: SafeText.lines(ingress.composeFile))
-    }
+    let ingress = try await options.withClient { try await $0.ingress(options.callOptions) }
+    if !ingress.hasSettings { Terminal.warnings(ingress.problems) }
+    try format.print(ingress, id: ingress.proxy.id, text: SafeText.lines(ingress.composeFile))
   }
 }

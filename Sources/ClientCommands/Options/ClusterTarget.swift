@@ -12,26 +12,27 @@ enum ClusterTarget: Sendable {
 
 extension GlobalOptions {
   /// What was given with the command counts before what the environment says, and that before the context in use.
-  func target(environment: Environment = .process) async throws -> ClusterTarget {
+  func target() async throws -> ClusterTarget {
+    let environment = Environment.process
     if let socket { return .sockets([socket]) }
     let named = context ?? environment["WARREN_CONTEXT"]
-    if let manager { return try await target(at: manager, named, environment) }
-    if let context { return try await target(of: context, environment) }
+    if let manager { return try await target(at: manager, named) }
+    if let context { return try await target(of: context) }
     if let socket = environment["WARREN_SOCKET"] { return .sockets([socket]) }
-    if let manager = environment["WARREN_MANAGER"] { return try await target(at: manager, named, environment) }
-    if let chosen = named ?? (try? ContextDirectory(environment))?.current { return try await target(of: chosen, environment) }
+    if let manager = environment["WARREN_MANAGER"] { return try await target(at: manager, named) }
+    if let chosen = named ?? (try? ContextDirectory())?.current { return try await target(of: chosen) }
     return .sockets([DaemonSocket.defaultPath])
   }
 
-  private func target(of context: String, _ environment: Environment) async throws -> ClusterTarget {
+  private func target(of context: String) async throws -> ClusterTarget {
     if context == ContextDirectory.none { return .sockets([DaemonSocket.defaultPath]) }
-    let known = try await ContextDirectory(environment).context(context)
+    let known = try await ContextDirectory().context(context)
     return .managers(known.addresses, known.credentials)
   }
 
   /// A daemon on this machine is reached by its socket; others with the certificate of a context.
-  private func target(at addresses: String, _ named: String?, _ environment: Environment) async throws -> ClusterTarget {
-    let directory = try? ContextDirectory(environment)
+  private func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
+    let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
       // It says which daemons there are.
