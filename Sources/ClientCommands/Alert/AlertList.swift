@@ -32,8 +32,7 @@ struct AlertList: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await watching.poll {
-        let alerts = try await client.allAlerts(options.callOptions)
-        return try format.render(alerts, rows: alerts.map(Row.init))
+        try await format.render(client.allAlerts(options.callOptions), as: Row.init)
       }
     }
   }

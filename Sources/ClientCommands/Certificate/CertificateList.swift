@@ -34,8 +34,7 @@ struct CertificateList: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await watching.poll {
-        let certificates = try await client.allCertificates(options.callOptions)
-        return try format.render(certificates, rows: certificates.map(Row.init))
+        try await format.render(client.allCertificates(options.callOptions), as: Row.init)
       }
     }
   }

@@ -15,8 +15,7 @@ struct ImageList: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       try await watching.poll {
-        let images = try await client.images(on: place.node ?? "", options.callOptions)
-        return try format.render(images, rows: images.map(ImageRow.init))
+        try await format.render(client.images(on: place.node ?? "", options.callOptions), as: ImageRow.init)
       }
     }
   }

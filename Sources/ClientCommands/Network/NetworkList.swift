@@ -27,8 +27,7 @@ struct NetworkList: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [.network, .service]) { client in
-      let networks = try await client.allNetworks(options.callOptions)
-      return try format.render(networks, rows: networks.map(Row.init))
+      try await format.render(client.allNetworks(options.callOptions), as: Row.init)
     }
   }
 }

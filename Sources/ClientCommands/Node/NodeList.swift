@@ -12,8 +12,7 @@ struct NodeList: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [.node]) { client in
-      let nodes = try await client.allNodes(options.callOptions)
-      return try format.render(nodes, rows: nodes.map(NodeRow.init))
+      try await format.render(client.allNodes(options.callOptions), as: NodeRow.init)
     }
   }
 }

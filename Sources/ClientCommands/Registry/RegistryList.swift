@@ -22,8 +22,7 @@ struct RegistryList: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [.registry]) { client in
-      let logins = try await client.allSecrets(.registry, options.callOptions)
-      return try format.render(logins, rows: logins.map(Row.init))
+      try await format.render(client.allSecrets(.registry, options.callOptions), as: Row.init)
     }
   }
 }

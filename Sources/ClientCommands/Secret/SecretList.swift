@@ -32,8 +32,7 @@ struct SecretList<Noun: SecretNoun>: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [Noun.kind.eventKind, .service]) { client in
-      let secrets = try await client.allSecrets(Noun.kind, options.callOptions)
-      return try format.render(secrets, rows: secrets.map(Row.init))
+      try await format.render(client.allSecrets(Noun.kind, options.callOptions), as: Row.init)
     }
   }
 }

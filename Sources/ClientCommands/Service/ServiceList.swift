@@ -12,8 +12,7 @@ struct ServiceList: AsyncParsableCommand {
 
   func run() async throws {
     try await watching.show(options, kinds: [.service, .task]) { client in
-      let services = try await client.allServices(options.callOptions)
-      return try format.render(services, rows: services.map(ServiceRow.init))
+      try await format.render(client.allServices(options.callOptions), as: ServiceRow.init)
     }
   }
 }

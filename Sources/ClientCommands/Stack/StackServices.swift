@@ -15,8 +15,7 @@ struct StackServices: AsyncParsableCommand {
   func run() async throws {
     let name = try name ?? lookup.name()
     try await watching.show(options, kinds: [.service, .task]) { client in
-      let services = try await client.services(ofStack: name, options.callOptions)
-      return try format.render(services, rows: services.map(ServiceRow.init))
+      try await format.render(client.services(ofStack: name, options.callOptions), as: ServiceRow.init)
     }
   }
 }

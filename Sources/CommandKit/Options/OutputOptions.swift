@@ -20,6 +20,11 @@ package struct OutputOptions: ParsableArguments {
     try Output.render(messages, rows: rows, format: output, quiet: quiet, bold: Terminal.Stream.output.takesStyles)
   }
 
+  /// The same with one row for each message.
+  package func render<Item: Message, Row: ListDisplayable>(_ items: [Item], as row: (Item) -> Row) throws -> String {
+    try render(items, rows: items.map(row))
+  }
+
   /// Prints the objects that a command has worked on.
   package func print(_ messages: [some Message], rows: [some ListDisplayable]) throws {
     Terminal.write(try Output.render(messages, rows: rows, format: output, quiet: quiet))
