@@ -22,7 +22,6 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private let ledger: BackupLedger
   private let report: Report
   private let cacheDirectory: String
-  private let clock = ContinuousClock()
   private let now: @Sendable () -> Timestamp
   private let wakeUps = ChangeSignal()
   private var plans: [String: BackupPlan] = [:]
@@ -57,14 +56,14 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   }
 
   package func run() async {
-    async let reporting: Void = ledger.report(to: report, clock: clock)
+    async let reporting: Void = ledger.report(to: report)
     var timer: Task<Void, any Error>?
     for await _ in wakeUps.stream {
       timer?.cancel()
       await work()
       if plans.isEmpty { continue }
       timer = Task {
-        try await clock.sleep(for: Self.interval)
+        try await Task.sleep(for: Self.interval)
         wakeUps.send()
       }
     }

@@ -12,7 +12,6 @@ import Sockets
 /// of use only to the holder of the account's key.
 package actor ChallengeResponder: NodeReconciler {
   private let namespace: @Sendable (_ containerID: String) -> String
-  private let clock = ContinuousClock()
   private let logger: Logger
   private var thumbprint: String?
   private var servers: [String: Task<Void, Never>] = [:]
@@ -32,7 +31,7 @@ package actor ChallengeResponder: NodeReconciler {
   }
 
   package func run() async {
-    while (try? await clock.sleep(for: .seconds(86_400))) != nil {}
+    while (try? await Task.sleep(for: .seconds(86_400))) != nil {}
     for id in servers.keys { await release(id) }
   }
 
@@ -71,13 +70,13 @@ package actor ChallengeResponder: NodeReconciler {
       let answer = await self.answer(toPath: request.uri.path)
       return Response(answer == nil ? .notFound : .ok, type: "text/plain", text: answer ?? "no such challenge\n")
     }
-    servers[container.id] = Task { [clock, logger] in
+    servers[container.id] = Task { [logger] in
       var backoff = ExponentialBackoff(.seconds(1)...(.seconds(60)))
       repeat {
         do { try await server.run(on: try Self.listen(in: path)) } catch {
           logger.warning("ingress.challenges-not-served", metadata: ["error": "\(error)"])
         }
-      } while (try? await clock.sleep(for: backoff.next())) != nil
+      } while (try? await Task.sleep(for: backoff.next())) != nil
     }
   }
 

@@ -7,7 +7,7 @@ import VolumeStorage
 extension DataCopier: NodeReconciler {
   /// Removes the copies that are no longer wanted, and under disk pressure any that is idle.
   package func run() async {
-    while (try? await clock.sleep(for: TrashPolicy.interval)) != nil {
+    while (try? await Task.sleep(for: TrashPolicy.interval)) != nil {
       await removeIdle { id in
         kept.withLockedValue { $0.contains(id) } && DiskSpace(of: directories.trash.root)?.isLow != true
       }
@@ -27,7 +27,7 @@ extension DataCopier: NodeReconciler {
     let created = try await create(request.inputs)
     guard let user = await user(request.container.task, volumes: request.inputs.volumes) else { return created }
     while !users.withLockedValue({ $0.add(user, as: request.container.id) }) {
-      try await clock.sleep(for: Self.pollInterval)
+      try await Task.sleep(for: Self.pollInterval)
     }
     return created
   }

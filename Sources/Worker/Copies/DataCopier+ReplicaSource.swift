@@ -36,7 +36,7 @@ extension DataCopier: ReplicaSource {
     }
     let watch = users.withLockedValue { $0.beginWatch(of: paths, blockingWriters: false) }
     defer { users.withLockedValue { $0.endWatch(watch) } }
-    while users.withLockedValue({ $0.hasWriter(within: paths) }) { try await clock.sleep(for: Self.pollInterval) }
+    while users.withLockedValue({ $0.hasWriter(within: paths) }) { try await Task.sleep(for: Self.pollInterval) }
     users.withLockedValue { $0.forgetWriters(during: watch) }
     try await body()
     guard users.withLockedValue({ $0.sawWriter(during: watch) }) else { return }

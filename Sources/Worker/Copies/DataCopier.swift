@@ -13,7 +13,6 @@ package struct DataCopier: DataCopying {
   let store: CopyStore
   let directories: VolumeDirectories
   let containers: Containers
-  let clock = ContinuousClock()
   let logger: Logger
   let users = NIOLockedValueBox(DataUsers())
   /// Until then `users` lacks the containers of the last daemon.
@@ -151,7 +150,7 @@ package struct DataCopier: DataCopying {
       guard waited < Self.adoptionLimit else {
         throw WarrenError(.unavailable, "the node has not reached containerd since it started; see: warren doctor")
       }
-      try await clock.sleep(for: Self.pollInterval)
+      try await Task.sleep(for: Self.pollInterval)
       waited += Self.pollInterval
     }
   }

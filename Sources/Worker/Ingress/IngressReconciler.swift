@@ -6,7 +6,6 @@ package import Logging
 package actor IngressReconciler: NodeReconciler {
   private let directory: ProxyDirectory
   private let routes: DockerRoutes
-  private let clock = ContinuousClock()
   private let now: @Sendable () -> Timestamp
   private let logger: Logger
   private let failures = ChangeSignal()
@@ -35,7 +34,7 @@ package actor IngressReconciler: NodeReconciler {
   package func run() async {
     for await _ in failures.stream {
       var backoff = ExponentialBackoff(.milliseconds(100)...(.seconds(10)))
-      while (try? await clock.sleep(for: backoff.next())) != nil, !refresh() {}
+      while (try? await Task.sleep(for: backoff.next())) != nil, !refresh() {}
     }
     serving?.cancel()
     await serving?.value

@@ -26,7 +26,6 @@ package final class PeerChannel: NodeReconciler {
 
   let node: NodeID
   private let port: UInt16
-  private let clock = ContinuousClock()
   private let logger: Logger
   private let state = NIOLockedValueBox(State())
   private let listenAddresses = AsyncStream.makeStream(of: IPv4Address?.self, bufferingPolicy: .bufferingNewest(1))
@@ -115,7 +114,7 @@ package final class PeerChannel: NodeReconciler {
         } catch {
           logger.warning("peer.listen-failed", metadata: ["address": "\(address):\(port)", "error": "\(error)"])
         }
-      } while (try? await clock.sleep(for: backoff.next())) != nil
+      } while (try? await Task.sleep(for: backoff.next())) != nil
     }
   }
 
@@ -139,7 +138,7 @@ package final class PeerChannel: NodeReconciler {
     }
     defer { state.withLockedValue { $0.handshakes[source]? -= 1 } }
     guard count <= Self.mostHandshakes else { return nil }
-    return try await withDeadline(.seconds(Self.timeoutSeconds), clock: clock) { [state] in
+    return try await withDeadline(.seconds(Self.timeoutSeconds)) { [state] in
       try await PeerHandshake.accept(on: connection) { group in state.withLockedValue { $0.keys[group] } }
     }
   }

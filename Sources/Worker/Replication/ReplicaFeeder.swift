@@ -26,20 +26,18 @@ actor ReplicaFeeder {
   private let store: ReplicaStore
   private let makeSender: MakeSender
   private let clock: any Clock<Duration>
-  private let now: @Sendable () -> NodeTime
   private let logger: Logger
   private let jobs = GroupJobs()
   private var groups: [String: Group] = [:]
 
   init(
     source: any ReplicaSource, store: ReplicaStore, clock: any Clock<Duration>,
-    now: @escaping @Sendable () -> NodeTime, logger: Logger, makeSender: @escaping MakeSender
+    logger: Logger, makeSender: @escaping MakeSender
   ) {
     self.source = source
     self.store = store
     self.makeSender = makeSender
     self.clock = clock
-    self.now = now
     self.logger = logger
   }
 
@@ -67,9 +65,9 @@ actor ReplicaFeeder {
   /// Sends the copy that has been due for longest, if there is one.
   func sendDueCopy() async {
     let waiting = scheduled.filter { !jobs.isBusy($0.plan.id) }
-    guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }), group.schedule.due <= now().uptime else {
-      return
-    }
+    guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }),
+      group.schedule.due <= NodeTime.now.uptime
+    else { return }
     // A failure is in the group's status.
     _ = try? await jobs.run(group.plan.id, isPreemptible: true) {
       try await self.send(group.plan, .copy(maxFreeze: group.plan.policy.maxFreeze)) { _, _ in }
@@ -97,11 +95,11 @@ actor ReplicaFeeder {
   }
 
   func sync(_ request: ReplicaSync, report: @escaping FetchReport) async throws {
-    let deadline = now().uptime + Self.requestWait
+    let deadline = NodeTime.now.uptime + Self.requestWait
     while true {
       do {
         return try await jobs.run(request.group, isPreemptible: false) { try await self.perform(request, report) }
-      } catch let error as WarrenError where error.code == .unavailable && now().uptime < deadline {
+      } catch let error as WarrenError where error.code == .unavailable && NodeTime.now.uptime < deadline {
         try await clock.sleep(for: Self.pollInterval)
       }
     }
@@ -146,7 +144,7 @@ actor ReplicaFeeder {
   private func send(
     _ plan: StandbyPlan, _ method: ReplicaSender.Method, _ report: @escaping FetchReport
   ) async throws -> ReplicaSender.Outcome {
-    let start = now().uptime
+    let start = NodeTime.now.uptime
     defer { groups[plan.id]?.status.progress = nil }
     let sender = makeSender(plan) { done, total in
       await self.noteProgress(.init(doneBytes: done, totalBytes: total), of: plan.id)
@@ -159,7 +157,7 @@ actor ReplicaFeeder {
       let isUsable = outcome.isFenced || plan.policy.failover == .manual
       if method != .live { note(isUsable ? .copied : .unfenced, problem: "", of: plan, start: start) }
       if let bytes = outcome.changedBytes {
-        let took = now().uptime - start
+        let took = NodeTime.now.uptime - start
         logger.info("replica.sent", metadata: ["group": "\(plan.id)", "compared_bytes": "\(bytes)", "took": "\(took)"])
       }
       return outcome
@@ -183,7 +181,7 @@ actor ReplicaFeeder {
     }
     group.status.problem = problem
     if !group.plan.needsCopy(after: plan) {
-      group.schedule.note(result, start: start, end: now().uptime, interval: plan.policy.interval)
+      group.schedule.note(result, start: start, end: NodeTime.now.uptime, interval: plan.policy.interval)
     }
     groups[plan.id] = group
   }

@@ -6,17 +6,15 @@ import VolumeStorage
 actor ReplicaKeeper {
   private let store: ReplicaStore
   private let clock: any Clock<Duration>
-  private let now: @Sendable () -> NodeTime
   private let logger: Logger
   private let jobs = GroupJobs()
   /// Those that name this node as the standby's.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
 
-  init(store: ReplicaStore, clock: any Clock<Duration>, now: @escaping @Sendable () -> NodeTime, logger: Logger) {
+  init(store: ReplicaStore, clock: any Clock<Duration>, logger: Logger) {
     self.store = store
     self.clock = clock
-    self.now = now
     self.logger = logger
   }
 
@@ -28,7 +26,7 @@ actor ReplicaKeeper {
   func statuses() -> [ReplicaStatus] {
     plans.keys.map { id in
       var status = ReplicaStatus(group: id)
-      status.replica = try? store.directory(of: id).replica(at: now())
+      status.replica = try? store.directory(of: id).replica(at: .now)
       return status
     }
   }
@@ -36,8 +34,8 @@ actor ReplicaKeeper {
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {
     // Only a failover without the primary may lose data, and the leader has had that confirmed.
     let allowsEmpty = plans[promotion.group]?.isPromoting == true
-    let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store, now] in
-      try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: now())
+    let replica = try await jobs.run(promotion.group, isPreemptible: false) { [store] in
+      try await store.directory(of: promotion.group).promote(promotion, allowsEmpty: allowsEmpty, now: .now)
     }
     logger.notice("replica.promoted", metadata: ["group": "\(promotion.group)", "age": "\(replica.age)"])
     return replica
@@ -74,7 +72,7 @@ actor ReplicaKeeper {
 
   private func retire(_ group: String) async throws {
     guard plans[group] == nil else { return }
-    try await store.directory(of: group).retire(now: now())
+    try await store.directory(of: group).retire(now: .now)
     logger.info("replica.retired", metadata: ["group": "\(group)"])
   }
 
@@ -86,7 +84,7 @@ actor ReplicaKeeper {
     connections[group] = sink
     defer { connections[group] = nil }
     let receiver = ReplicaReceiver(
-      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals, clock: clock, now: now)
+      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals, clock: clock)
     try await receiver.run()
   }
 

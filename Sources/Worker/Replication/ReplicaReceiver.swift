@@ -11,14 +11,13 @@ struct ReplicaReceiver: Sendable {
   /// The group's connections for rsync.
   let connections: AsyncStream<PeerConnection>
   let clock: any Clock<Duration>
-  let now: @Sendable () -> NodeTime
 
   /// Starts after the message `begin`.
   func run() async throws {
     try Rsync.requireProgram()
-    let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: now())
+    let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: .now)
     // The primary reads its data only after this, so the age is never too small, whatever its clock says.
-    let moment = now()
+    let moment = NodeTime.now
     try await link.send(.ready(token: token))
     while true {
       switch try await link.receive() {

@@ -24,12 +24,12 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
   ) {
     let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
-    let keeper = ReplicaKeeper(store: store, clock: clock, now: { .now }, logger: logger)
+    let keeper = ReplicaKeeper(store: store, clock: clock, logger: logger)
     let makeSender: ReplicaFeeder.MakeSender = {
       ReplicaSender(plan: $0, peers: peers, source: source, store: store, clock: clock, isFenced: isFenced, report: $1)
     }
     feeder = ReplicaFeeder(
-      source: source, store: store, clock: clock, now: { .now }, logger: logger, makeSender: makeSender)
+      source: source, store: store, clock: clock, logger: logger, makeSender: makeSender)
     node = peers.node
     self.store = store
     self.keeper = keeper

@@ -7,7 +7,6 @@ import VolumeStorage
 struct SnapshotRestorer: Sendable {
   private let agent: Agent
   private let data: RestoredData
-  private let clock = ContinuousClock()
   /// A new leader's call may arrive while the old one's is still ending.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
@@ -38,7 +37,7 @@ struct SnapshotRestorer: Sendable {
           $0.spec.writtenPaths.contains(where: path.overlaps)
         })
       {
-        try await clock.sleep(for: Self.pollInterval)
+        try await Task.sleep(for: Self.pollInterval)
       }
       return try await data.switchPath(id, step, now: now)
     }
@@ -61,7 +60,7 @@ struct SnapshotRestorer: Sendable {
         when: {
           while case let left = room(), left >= 0 {
             try await report(min(max(before - left, 0), total), total)
-            try await clock.sleep(for: Self.pollInterval)
+            try await Task.sleep(for: Self.pollInterval)
           }
           return full
         },
@@ -73,12 +72,12 @@ struct SnapshotRestorer: Sendable {
   }
 
   private func activeTasks(onlyUnwanted: Bool = false) async throws -> [ClusterTask] {
-    while await !agent.hasRecovered { try await clock.sleep(for: Self.pollInterval) }
+    while await !agent.hasRecovered { try await Task.sleep(for: Self.pollInterval) }
     return await agent.activeTasks(onlyUnwanted: onlyUnwanted)
   }
 
   private func exclusively<Value>(_ id: String, _ body: () async throws -> Value) async throws -> Value {
-    while !busy.withLockedValue({ $0.insert(id).inserted }) { try await clock.sleep(for: Self.pollInterval) }
+    while !busy.withLockedValue({ $0.insert(id).inserted }) { try await Task.sleep(for: Self.pollInterval) }
     defer { busy.withLockedValue { _ = $0.remove(id) } }
     return try await body()
   }
