@@ -110,7 +110,9 @@ struct DaemonConfiguration: Sendable {
     return checked.host
   }
 
-  static func nodeID(_ text: String) throws -> NodeID { NodeID(try name(text, option: "--node-id", longest: 63)) }
+  static func nodeID(_ text: String?) throws -> NodeID {
+    NodeID(try name(text ?? hostname(), option: "--node-id", longest: 63))
+  }
 
   static func hostname() -> String {
     var buffer = [CChar](repeating: 0, count: 256)

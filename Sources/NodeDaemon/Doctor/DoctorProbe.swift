@@ -88,16 +88,12 @@ struct DoctorProbe: Sendable {
       binary: SearchPath().find("containerd"), socket: containerdSocket, answer: .fails("does not exist"))
     found.isOwn = hasOwnContainerd
     guard access(containerdSocket, F_OK) == 0 else { return found }
-    found.answer = await version()
-    return found
-  }
-
-  private func version() async -> DoctorFacts.Trial {
     do {
-      return .works(try await ContainerdProbe.version(containerdSocket, within: .seconds(3)))
+      found.answer = .works(try await ContainerdProbe.version(containerdSocket, within: .seconds(3)))
     } catch {
-      return .fails(WarrenError.message(of: error))
+      found.answer = .fails(WarrenError.message(of: error))
     }
+    return found
   }
 
   private func subnetProblem() -> String? {

@@ -2,14 +2,6 @@ import ClusterModel
 import HostNetwork
 
 extension DoctorRules {
-  static func standbys(_ facts: DoctorFacts) -> DoctorCheck {
-    program("rsync", for: "standbys", otherwise: "this node cannot send or keep standby copies", facts)
-  }
-
-  static func certificates(_ facts: DoctorFacts) -> DoctorCheck {
-    program("lego", for: "certificates", otherwise: "a manager needs it to order HTTPS certificates", facts)
-  }
-
   static func floatingAddress(_ facts: DoctorFacts) -> DoctorCheck {
     let name = "floating address"
     guard let filter = facts.vrrpFilter, facts.tools.contains("keepalived") else {

@@ -7,7 +7,10 @@ enum DoctorRules {
       trial("nftables", facts.packetRules, fix: "install nftables, and use a kernel with nf_tables, NAT and numgen"), seccomp(facts), cgroups(facts),
       containerd(facts), runtime(facts), tools(facts), forwarding(facts), firewall(facts),
       clusterPorts(facts), secondPorts(facts), subnet(facts), clusterRange(facts), wireGuard(facts), mesh(facts),
-      names(facts), backups(facts), standbys(facts), certificates(facts), floatingAddress(facts),
+      names(facts), backups(facts),
+      program("rsync", for: "standbys", otherwise: "this node cannot send or keep standby copies", facts),
+      program("lego", for: "certificates", otherwise: "a manager needs it to order HTTPS certificates", facts),
+      floatingAddress(facts),
     ] + facts.ports.map(port) + [disk(facts), clock(facts)]
   }
 

@@ -29,16 +29,15 @@ struct NodeMembership: Sendable {
     // It has a manager's certificate, and gets its log now.
     let isPrepared = try !exists && directory.isPreparedManager()
     try check(directory, for: purpose, exists: exists, isPrepared: isPrepared)
-    let hostname = DaemonConfiguration.hostname()
     let wanted = try options.nodeID.map { try DaemonConfiguration.nodeID($0) }
     let earlier = exists || isPrepared ? try directory.settings() : nil
     var settings = options.settings.completed(by: earlier ?? DaemonSettings())
     if !exists, !isPrepared { settings.chooseSubnet(beside: options.clusterRange) }
     if case .join(_, let token?) = purpose { settings.joined = token.hash.rawValue }
     // Before anything is made: bad options must change nothing.
-    let configured = { try DaemonConfiguration(nodeID: $0, dataDirectory: directory.path, settings: $1, hostname: hostname) }
+    let configured = { try DaemonConfiguration(nodeID: $0, dataDirectory: directory.path, settings: $1) }
     guard exists else {
-      let nodeID = try wanted ?? directory.preparedNode() ?? DaemonConfiguration.nodeID(hostname)
+      let nodeID = try wanted ?? directory.preparedNode() ?? DaemonConfiguration.nodeID(nil)
       let configuration = try configured(nodeID, settings)
       try directory.checkVacant()
       try configuration.check(range: options.clusterRange)

@@ -34,11 +34,10 @@ package struct ClusterRestoration: Sendable {
     let directory = DataDirectory(options.dataDir)
     let keys = try backup.sealingKeys()
     try Self.check(directory, takes: keys)
-    let hostname = DaemonConfiguration.hostname()
     var settings = options.settings
     settings.chooseSubnet(beside: before.cluster?.range)
-    let nodeID = try DaemonConfiguration.nodeID(options.nodeID ?? hostname)
-    let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings, hostname: hostname)
+    let nodeID = try DaemonConfiguration.nodeID(options.nodeID)
+    let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings)
     if let taken = before.node(nodeID), !taken.isManager, expectsWorkers {
       throw WarrenError(.alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
     }

@@ -32,15 +32,16 @@ struct WorkerMembership: Sendable {
       try directory.check(wanted, is: kept.identity.node)
       if let token { try directory.check(token, isOfClusterOf: kept) }
     }
-    let hostname = DaemonConfiguration.hostname()
-    let nodeID = try kept?.identity.node ?? wanted ?? DaemonConfiguration.nodeID(hostname)
+    let nodeID = try kept?.identity.node ?? wanted ?? DaemonConfiguration.nodeID(nil)
     // What an attempt to join was told that failed does not count for the next.
     let earlier = kept == nil ? DaemonSettings() : try directory.settings() ?? DaemonSettings()
     var settings = options.settings.completed(by: earlier)
     if kept == nil { settings.chooseSubnet() }
     if !managers.isEmpty { settings.managers = managers }
     if let token { settings.joined = token.hash.rawValue }
-    let configured = { try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: $0, hostname: hostname, isManager: false) }
+    let configured = {
+      try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: $0, isManager: false)
+    }
     let configuration = try configured(settings)
     if kept == nil {
       guard !managers.isEmpty, token != nil else { throw nothingToResume(directory, managers: managers) }
