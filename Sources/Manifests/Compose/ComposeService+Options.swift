@@ -117,7 +117,7 @@ extension ComposeService {
     case ("label", "disable"): break
     case ("label", _): reading.warn(value, "has no effect with label: containers get no SELinux label")
     case ("seccomp", "unconfined"), ("systempaths", "unconfined"), ("apparmor", _):
-      spec.task.container.options.securityOptions.append(text)
+      options.securityOptions.append(text)
     default: try reading.leaveOut(value, "use the default seccomp profile, or seccomp=unconfined")
     }
   }

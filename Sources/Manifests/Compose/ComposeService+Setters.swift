@@ -54,8 +54,8 @@ extension ComposeService {
     "mem_reservation": { $0.spec.task.reservations.memoryBytes = try $1.text(ByteSize.parse) },
     "pids_limit": { $0.spec.task.pidsLimit = try $1.text(NumberText.pidsLimit) },
     "depends_on": { try $0.setDependencies($1) },
-    "post_start": { $0.spec.task.container.options.postStart = try $1.list().map($0.hook) },
-    "pre_stop": { $0.spec.task.container.options.preStop = try $1.list().map($0.hook) },
+    "post_start": { $0.options.postStart = try $1.list().map($0.hook) },
+    "pre_stop": { $0.options.preStop = try $1.list().map($0.hook) },
   ]
 
   mutating func setReplicas(_ value: DocumentValue) throws {

@@ -78,7 +78,7 @@ struct ComposeService {
       volume.mount.kind == .bind && ["/var/run/docker.sock", "/run/docker.sock"].contains(volume.mount.source)
     }
     volumes = volumes.keepingLast { $0.mount.target }
-    spec.task.container.options.dockerAPIPaths = volumes.filter(isSocket).map(\.mount.target)
+    options.dockerAPIPaths = volumes.filter(isSocket).map(\.mount.target)
     guard spec.task.usesDockerAPI, let value = try service.field("volumes") else { return }
     volumes.removeAll(where: isSocket)
     reading.note(value, "gets Warren's read-only Docker API for docker.sock; x-warren-host-socket: true mounts the node's own")

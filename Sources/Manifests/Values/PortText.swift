@@ -36,19 +36,20 @@ package enum PortText {
   }
 
   private static func splitAddress(_ addresses: Substring, text: String, usage: String) throws -> (String, [Substring]) {
+    let address: String
+    var ports = addresses.fields(separator: ":")
     if addresses.hasPrefix("[") {
       guard let close = addresses.firstIndex(of: "]"), addresses[close...].hasPrefix("]:") else {
         throw ValueError("'\(text)' opens a bracket without '[IPv6]:'; \(usage)")
       }
-      let address = String(addresses[addresses.index(after: addresses.startIndex)..<close])
-      guard IPAddressText.isValid(address) else { throw ValueError("'\(address)' in '\(text)' is not an IP address; \(usage)") }
-      return (address, addresses[addresses.index(close, offsetBy: 2)...].fields(separator: ":"))
+      address = String(addresses[addresses.index(after: addresses.startIndex)..<close])
+      ports = addresses[addresses.index(close, offsetBy: 2)...].fields(separator: ":")
+    } else {
+      guard ports.count == 3 else { return ("", ports) }
+      address = String(ports.removeFirst())
     }
-    var parts = addresses.fields(separator: ":")
-    guard parts.count == 3 else { return ("", parts) }
-    let address = String(parts.removeFirst())
-    guard IPAddressText.isValid(address) else { throw ValueError("'\(address)' in '\(text)' is not an IP address; \(usage)") }
-    return (address, parts)
+    if IPAddressText.isValid(address) { return (address, ports) }
+    throw ValueError("'\(address)' in '\(text)' is not an IP address; \(usage)")
   }
 
   private static func number(_ part: Substring, of text: String) throws -> UInt16 {
