@@ -82,7 +82,7 @@ extension DataDirectory {
   /// A worker knows other managers, and none of the cluster's keys.
   private func becomeWorker(_ credentials: NodeCredentials) throws {
     let book = try? PeerBook(dataDirectory: path, logger: .silent)
-    let others = (book?.entries ?? []).filter { $0.nodeID != credentials.identity.node && !$0.apiAddress.isEmpty }.map(\.apiAddress)
+    let others = book?.apiAddresses(except: credentials.identity.node) ?? []
     try markRoleChange { if !others.isEmpty { $0.managers = others } }
     let keys = try security.sealingKeys().rotated()
     try security.keep(keys)

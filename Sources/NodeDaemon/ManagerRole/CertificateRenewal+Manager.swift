@@ -74,7 +74,7 @@ extension CertificateCalls {
     self.init(credentials, now: { .now }) {
       let stored = store.view.managerAddresses.filter { $0.node != own }.map(\.address).sorted()
       // A manager that has not caught up yet was told when it became one.
-      return stored.isEmpty ? book.entries.filter { $0.nodeID != own && !$0.apiAddress.isEmpty }.map(\.apiAddress) : stored
+      return stored.isEmpty ? book.apiAddresses(except: own) : stored
     }
   }
 }

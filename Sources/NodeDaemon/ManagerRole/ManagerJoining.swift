@@ -74,6 +74,12 @@ struct ManagerJoining {
   }
 }
 
+extension PeerBook {
+  func apiAddresses(except own: NodeID) -> [String] {
+    entries.filter { $0.nodeID != own && !$0.apiAddress.isEmpty }.map(\.apiAddress)
+  }
+}
+
 extension PeerBook.Entry {
   init(_ manager: ClusterJoin.Manager) {
     self.init(node: manager.node, member: manager.memberID, raftAddress: manager.raftAddress, apiAddress: manager.apiAddress)

@@ -64,7 +64,7 @@ package struct ManagerRejoining: Sendable {
   private func newMember(_ own: NodeCredentials) async throws -> CertificateCalls.Renewed {
     var others = try manager?.split(separator: ",").map { try HostPort(parsing: String($0), option: "--manager").description } ?? []
     if others.isEmpty, let book = try? PeerBook(dataDirectory: dataDir, logger: .silent) {
-      others = book.entries.filter { $0.nodeID != own.identity.node && !$0.apiAddress.isEmpty }.map(\.apiAddress)
+      others = book.apiAddresses(except: own.identity.node)
     }
     guard !others.isEmpty else {
       throw WarrenError(.invalidArgument, "\(dataDir) does not say where the other managers are; name them with --manager HOST:PORT")
