@@ -14,7 +14,7 @@ struct MembershipWait {
   func isGone(_ node: String) async throws -> Bool {
     try await holds {
       do {
-        _ = try await client.node(node, .defaults)
+        _ = try await client.node(node)
         return false
       } catch let error as WarrenError where error.code == .notFound {
         return true
@@ -23,7 +23,7 @@ struct MembershipWait {
   }
 
   func isWorker(_ node: String) async throws -> Bool {
-    try await holds { try await client.node(node, .defaults).memberID == 0 }
+    try await holds { try await client.node(node).memberID == 0 }
   }
 
   func votes(_ node: String) async throws -> Bool {

@@ -44,11 +44,3 @@ extension GlobalOptions {
   /// How long to wait for a service to converge.
   var convergenceTimeout: Duration { timeout ?? .seconds(600) }
 }
-
-extension CallOptions {
-  static func limited(to timeout: Duration?) -> CallOptions {
-    var options = CallOptions.defaults
-    options.timeout = timeout
-    return options
-  }
-}

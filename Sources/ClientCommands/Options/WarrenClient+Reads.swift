@@ -1,17 +1,8 @@
-import ClusterModel
 import GRPCCore
 import WarrenAPI
 import WarrenProto
 
 extension WarrenClient {
-  func clusterNodes(_ options: CallOptions) async throws -> [ClusterNode] {
-    try await allNodes(options).map(ClusterNode.init(wire:))
-  }
-
-  func node(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Node {
-    try await call { try await $0.getNode(.with { $0.id = id }, options: options) }.node
-  }
-
   func task(_ id: String, _ options: CallOptions) async throws -> Warren_V1_Task {
     try await call { try await $0.getTask(.with { $0.id = id }, options: options) }.task
   }

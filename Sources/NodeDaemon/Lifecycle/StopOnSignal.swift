@@ -81,7 +81,7 @@ struct StopOnSignal: Service {
     while let deadline = try mark.read() {
       do {
         try await connect { client in
-          let found = try await client.call { try await $0.getNode(.with { $0.id = node.rawValue }) }.node
+          let found = try await client.node(node.rawValue)
           if found.availability == .drain, try deadline.isEmpty || deadline == found.drainDeadline.serializedBytes() {
             try await client.setAvailability(.active, of: node.rawValue)
           }
@@ -106,7 +106,7 @@ struct StopOnSignal: Service {
     do {
       try await connect { client in
         // Whoever drained it already will activate it.
-        if try await client.call({ try await $0.getNode(.with { $0.id = node.rawValue }) }).node.availability == .active {
+        if try await client.node(node.rawValue).availability == .active {
           try mark.write([])
           let drained = try await client.setAvailability(.drain, of: node.rawValue)
           try mark.write(try drained.drainDeadline.serializedBytes())

@@ -70,8 +70,7 @@ package struct NodeDeparture: Sendable {
     var known: [String] = []
     if own.identity.role == .manager {
       // Not this one, which will end.
-      known = try PeerBook(dataDirectory: directory.path, logger: .silent).entries
-        .filter { $0.nodeID != own.identity.node }.map(\.apiAddress)
+      known = try PeerBook(dataDirectory: directory.path, logger: .silent).apiAddresses(except: own.identity.node)
     } else {
       if let journal = try? Worker.Journal(path: "\(directory.path)/worker.sqlite") { known = try await journal.managers().map(\.address) }
       known += try directory.settings()?.managers ?? []
@@ -90,9 +89,9 @@ package struct NodeDeparture: Sendable {
     @Sendable func tls(_ own: NodeCredentials) -> ManagerTLS { ManagerTLS(CurrentCredentials(own), now: { .now }) }
     try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(own)) { client in
       let request = Warren_V1_RemoveNodeRequest.with {
-        ($0.id, $0.force, $0.requestID) = (node, force, Identifier<RequestRecord>.random().rawValue)
+        ($0.id, $0.force, $0.requestID) = (node, force, newRequestID())
       }
-      let before = try await client.call { try await $0.getNode(.with { $0.id = node }) }.node.availability
+      let before = try await client.node(node).availability
       do {
         if mayDrain, !force { try await drain(node, client) }
         let answer = try await client.call { try await $0.removeNode(request) }

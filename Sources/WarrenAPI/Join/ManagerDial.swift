@@ -37,10 +37,7 @@ package struct ManagerDial: Sendable {
     _ reach: ManagerReach, _ body: @Sendable @escaping (Client, CallOptions) async throws -> Result
   ) async throws -> Result {
     let client = GRPCClient(transport: try reach.transport(tls), interceptors: [RequestLimit()])
-    var options = CallOptions.defaults
-    options.timeout = timeout
-    let limited = options
-    return try await client.whileConnected { try await body(client, limited) }
+    return try await client.whileConnected { try await body(client, .limited(to: timeout)) }
   }
 
   private static func meaning(of error: any Error) -> WarrenError {

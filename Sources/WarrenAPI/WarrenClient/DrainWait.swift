@@ -30,7 +30,7 @@ package struct DrainWait {
     while true {
       try await Task.sleep(for: .seconds(1))
       // Whether a manager answers is seen by who follows the tasks.
-      let found = try? await client.call { try await $0.getNode(.with { $0.id = node }) }.node
+      let found = try? await client.node(node)
       guard let found, found.availability != .drain else { continue }
       return WarrenError(.failedPrecondition, "\(node) was not drained; somebody has activated it meanwhile; see 'warren node inspect \(node)'")
     }

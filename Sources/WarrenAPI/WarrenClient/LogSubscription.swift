@@ -34,7 +34,7 @@ package struct LogSubscription: Sendable {
         guard let heard = position.heard, ContinuousClock.now - heard < Self.reconnectTimeout else { throw error }
         // A stream that ends right after it opened means that one task's log is unreachable, so the other logs are polled.
         let isPartial = heard > begun && heard - begun < Self.brief
-        if isPartial { await note((error as? WarrenError)?.description ?? "\(error)", position) }
+        if isPartial { await note("\(error)", position) }
         // A daemon that restarts is back in less than a second; asking more often would only keep it from that.
         try await Task.sleep(for: isPartial ? .seconds(2) : .milliseconds(300))
       }

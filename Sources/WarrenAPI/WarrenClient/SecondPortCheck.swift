@@ -6,8 +6,7 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
   /// Has the leader check that the other nodes reach this node's second port.
   /// - Throws: `failedPrecondition` when the port must not be yielded.
   package func requireSecondPort(_ port: OwnPort, of node: NodeID) async throws {
-    var options = CallOptions.defaults
-    options.timeout = .seconds(20)
+    let options = CallOptions.limited(to: .seconds(20))
     var request = Warren_V1_CheckSecondPortRequest()
     request.nodeID = node.rawValue
     request.port = port.wire

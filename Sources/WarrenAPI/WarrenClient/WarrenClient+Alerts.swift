@@ -8,13 +8,8 @@ extension WarrenClient {
   }
 
   package func allAlerts(_ options: CallOptions) async throws -> [Warren_V1_AlertReceiver] {
-    var request = Warren_V1_ListAlertsRequest()
-    var alerts: [Warren_V1_AlertReceiver] = []
-    repeat {
-      let page = try await call(needing: .safeguards) { try await $0.listAlerts(request, options: options) }
-      alerts += page.alerts
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return alerts
+    try await allItems(of: \.alerts, next: \.nextPageToken) { page in
+      try await call(needing: .safeguards) { try await $0.listAlerts(.with { $0.page = page }, options: options) }
+    }
   }
 }

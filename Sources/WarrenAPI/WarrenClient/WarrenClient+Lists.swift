@@ -1,18 +1,28 @@
+package import ClusterModel
 package import GRPCCore
 import SwiftProtobuf
 package import WarrenProto
 
 extension WarrenClient {
+  /// The items of a list, for which `fetch` is called page by page.
+  func allItems<Answer, Item>(
+    of items: (Answer) -> [Item], next token: (Answer) -> String, _ fetch: (Warren_V1_Page) async throws -> Answer
+  ) async throws -> [Item] {
+    var page = Warren_V1_Page()
+    var all: [Item] = []
+    repeat {
+      let answer = try await fetch(page)
+      all += items(answer)
+      page.token = token(answer)
+    } while !page.token.isEmpty
+    return all
+  }
+
   /// All pages of the services, by name.
   package func allServices(_ options: CallOptions) async throws -> [Warren_V1_Service] {
-    var request = Warren_V1_ListServicesRequest()
-    var services: [Warren_V1_Service] = []
-    repeat {
-      let page = try await call { try await $0.listServices(request, options: options) }
-      services += page.services
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return services.sorted { $0.spec.name < $1.spec.name }
+    try await allItems(of: \.services, next: \.nextPageToken) { page in
+      try await call { try await $0.listServices(.with { $0.page = page }, options: options) }
+    }.sorted { $0.spec.name < $1.spec.name }
   }
 
   /// All pages of the tasks of a service (id or name), or of every service when it is empty; by service and slot, newest first.
@@ -21,13 +31,10 @@ extension WarrenClient {
     request.service = service
     request.nodeID = node
     request.currentOnly = currentOnly
-    var tasks: [Warren_V1_Task] = []
-    repeat {
-      let page = try await call { try await $0.listTasks(request, options: options) }
-      tasks += page.tasks
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return tasks.sorted {
+    return try await allItems(of: \.tasks, next: \.nextPageToken) { page in
+      request.page = page
+      return try await call { try await $0.listTasks(request, options: options) }
+    }.sorted {
       ($0.serviceName, $0.slot, $1.meta.createdAt.seconds, $1.meta.version, $0.id) < (
         $1.serviceName, $1.slot, $0.meta.createdAt.seconds, $0.meta.version, $1.id
       )
@@ -35,13 +42,16 @@ extension WarrenClient {
   }
 
   package func allNodes(_ options: CallOptions) async throws -> [Warren_V1_Node] {
-    var request = Warren_V1_ListNodesRequest()
-    var nodes: [Warren_V1_Node] = []
-    repeat {
-      let page = try await call { try await $0.listNodes(request, options: options) }
-      nodes += page.nodes
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return nodes.sorted { $0.id < $1.id }
+    try await allItems(of: \.nodes, next: \.nextPageToken) { page in
+      try await call { try await $0.listNodes(.with { $0.page = page }, options: options) }
+    }.sorted { $0.id < $1.id }
+  }
+
+  package func clusterNodes(_ options: CallOptions) async throws -> [ClusterNode] {
+    try await allNodes(options).map(ClusterNode.init(wire:))
+  }
+
+  package func node(_ id: String, _ options: CallOptions = .defaults) async throws -> Warren_V1_Node {
+    try await call { try await $0.getNode(.with { $0.id = id }, options: options) }.node
   }
 }

@@ -17,13 +17,8 @@ extension WarrenClient {
 
   /// All pages, by name.
   package func allNetworks(_ options: CallOptions) async throws -> [Warren_V1_Network] {
-    var request = Warren_V1_ListNetworksRequest()
-    var networks: [Warren_V1_Network] = []
-    repeat {
-      let page = try await call(needing: .networks) { try await $0.listNetworks(request, options: options) }
-      networks += page.networks
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return networks.sorted(on: \.name)
+    try await allItems(of: \.networks, next: \.nextPageToken) { page in
+      try await call(needing: .networks) { try await $0.listNetworks(.with { $0.page = page }, options: options) }
+    }.sorted(on: \.name)
   }
 }

@@ -66,12 +66,9 @@ extension WarrenClient {
   package func allOperations(_ options: CallOptions) async throws -> [Warren_V1_Operation] {
     var request = Warren_V1_ListOperationsRequest()
     request.featureLevel = FeatureLevel.current.rawValue
-    var operations: [Warren_V1_Operation] = []
-    repeat {
-      let page = try await call(needing: .operations) { try await $0.listOperations(request, options: options) }
-      operations += page.operations
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return operations.sorted { Timestamp(wire: $0.meta.createdAt) > Timestamp(wire: $1.meta.createdAt) }
+    return try await allItems(of: \.operations, next: \.nextPageToken) { page in
+      request.page = page
+      return try await call(needing: .operations) { try await $0.listOperations(request, options: options) }
+    }.sorted { Timestamp(wire: $0.meta.createdAt) > Timestamp(wire: $1.meta.createdAt) }
   }
 }

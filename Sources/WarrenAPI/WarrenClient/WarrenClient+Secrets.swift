@@ -22,13 +22,10 @@ extension WarrenClient {
   /// All pages, by name.
   package func allSecrets(_ kind: ClusterSecret.Kind, _ options: CallOptions) async throws -> [Warren_V1_Secret] {
     var request = Warren_V1_ListSecretsRequest.with { $0.kind = kind.wire }
-    var secrets: [Warren_V1_Secret] = []
-    repeat {
-      let page = try await call(needing: .secrets) { try await $0.listSecrets(request, options: options) }
-      secrets += page.secrets
-      request.page.token = page.nextPageToken
-    } while !request.page.token.isEmpty
-    return secrets.sorted(on: \.name)
+    return try await allItems(of: \.secrets, next: \.nextPageToken) { page in
+      request.page = page
+      return try await call(needing: .secrets) { try await $0.listSecrets(request, options: options) }
+    }.sorted(on: \.name)
   }
 
   package func deleteSecret(

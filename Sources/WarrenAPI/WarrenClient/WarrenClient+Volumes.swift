@@ -70,6 +70,6 @@ extension WarrenClient {
 
   /// For a request with a field that an older manager would ignore.
   package func require(_ level: FeatureLevel, _ options: CallOptions) async throws {
-    try level.require(ofManagersAmong: try await allNodes(options).map(ClusterNode.init(wire:)))
+    try level.require(ofManagersAmong: await clusterNodes(options))
   }
 }
