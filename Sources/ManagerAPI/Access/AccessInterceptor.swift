@@ -30,23 +30,18 @@ struct AccessInterceptor: ServerInterceptor {
     next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
     let source = Self.source(context)
-    switch origin {
-    case .local:
-      let call = try await authorize(nil, request.metadata, context.descriptor.method, source)
+    func serve(_ peer: VerifiedCertificate?, at gate: ConnectionGate?) async throws -> StreamingServerResponse<Output> {
+      var call = try await authorize(peer, request.metadata, context.descriptor.method, source)
+      call.traffic = gate?.traffic(remote: context.remotePeer, local: context.localPeer)
       return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
-    case .network(let gate):
-      let peer: Result<VerifiedCertificate?, CertificateRefusal> = await Self.peer(at: gate, context)
-      guard case .success(let known?) = peer else {
-        return try await throttled(source) {
-          let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
-          if case .failure(let refusal) = peer, refusal != .missing, !isOpen { throw refusal.error }
-          let call = try await authorize(nil, request.metadata, context.descriptor.method, source)
-          return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
-        }
-      }
-      var call = try await authorize(known, request.metadata, context.descriptor.method, source)
-      call.traffic = gate.traffic(remote: context.remotePeer, local: context.localPeer)
-      return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
+    }
+    guard case .network(let gate) = origin else { return try await serve(nil, at: nil) }
+    let peer = await Self.peer(at: gate, context)
+    if case .success(let known?) = peer { return try await serve(known, at: gate) }
+    return try await throttled(source) {
+      let isOpen = try RPCPolicy.of(context.descriptor.method).access.allowsUnauthenticated
+      if case .failure(let refusal) = peer, refusal != .missing, !isOpen { throw refusal.error }
+      return try await serve(nil, at: nil)
     }
   }
 
