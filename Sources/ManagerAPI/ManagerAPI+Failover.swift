@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import DataRules
 package import GRPCCore
+import ManagerCore
 import Protection
 import WarrenAPI
 package import WarrenProto
@@ -11,7 +12,7 @@ extension ManagerAPI {
     request: Warren_V1_StartFailoverRequest, context: ServerContext
   ) async throws -> Warren_V1_StartFailoverResponse {
     let view = try await currentView()
-    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    try view.require(.availability)
     let volume = try view.findVolume(request.id)
     let group = try view.findStandbyGroup(of: volume)
     var response = Warren_V1_StartFailoverResponse()

@@ -1,6 +1,7 @@
 import ClusterModel
 import ClusterStore
 import Ingress
+import ManagerCore
 import Stacks
 import WarrenProto
 
@@ -10,7 +11,7 @@ extension ManagerAPI {
     if request.address.isEmpty { return nil }
     let ip = try FloatingAddress.parse(request.address)
     let view = try await currentView()
-    try FeatureLevel.availability.require(ofManagersAmong: view.nodes)
+    try view.require(.availability)
     let settings = try IngressChange(request, newID: .random()).settings(in: view)
     let candidates = AddressChoice.candidates(for: settings, in: view)
     let probes = await probeAddress(ip, on: candidates.compactMap(view.node), within: .seconds(8))

@@ -12,7 +12,7 @@ extension ManagerAPI {
     request: Warren_V1_StartRestoreRequest, context: ServerContext
   ) async throws -> Warren_V1_StartRestoreResponse {
     let view = try await currentView()
-    try FeatureLevel.safeguards.require(ofManagersAmong: view.nodes)
+    try view.require(.safeguards)
     var restore = try RestoreRequest(wire: request.restore)
     try restore.validate()
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }

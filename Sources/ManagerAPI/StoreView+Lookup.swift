@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterStore
+import ManagerCore
 
 extension StoreView {
   /// - Parameter text: an id, or a name in any case.
@@ -25,7 +26,7 @@ extension StoreView {
   }
 
   func tally(of service: ClusterService) -> (running: Int, desired: Int) {
-    let wanted = tasks(ofService: service.id).filter(\.isMeantToRun)
+    let wanted = wantedTasks(of: service)
     let desired: Int =
       switch service.spec.mode {
       case _ where service.deleting || service.spec.schedule != nil: 0
@@ -39,7 +40,7 @@ extension StoreView {
 
   /// How many of its slots have come to the revision of the last rollout, or of the service when there was none.
   func updated(of service: ClusterService) -> Int {
-    let wanted = tasks(ofService: service.id).filter { $0.isMeantToRun && $0.revision == service.revision }
+    let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }
     return wanted.count { service.rollout == nil || $0.provenAt != nil }
   }
 }

@@ -42,7 +42,7 @@ struct BackupList: AsyncParsableCommand {
     }
     if format.quiet { return all.map { "\($0.destination.name)\n" }.joined() }
     return try all.map { status in
-      let table = try format.render(status.entries, rows: status.entries.map(Row.init))
+      let table = try format.render(status.entries, as: Row.init)
       return SafeText.lines("\(status.destination.name)\n\(status.settings)\n") + table
     }.joined(separator: "\n")
   }

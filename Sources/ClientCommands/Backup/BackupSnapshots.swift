@@ -35,6 +35,6 @@ struct BackupSnapshots: AsyncParsableCommand {
         try await response.messages.reduce(into: []) { $0.append($1) }
       }
     }
-    Terminal.write(try format.render(all, rows: all.map(Row.init)))
+    Terminal.write(try format.render(all, as: Row.init))
   }
 }

@@ -42,7 +42,7 @@ struct IngressList: AsyncParsableCommand {
       try await watching.poll {
         let ingress = try await client.ingress(options.callOptions)
         if exchange(&shown, with: ingress.problems) != ingress.problems { Terminal.warnings(ingress.problems) }
-        let hosts = try format.render(ingress.hosts, rows: ingress.hosts.map(Row.init))
+        let hosts = try format.render(ingress.hosts, as: Row.init)
         return format.isText ? hosts + Self.addressLine(ingress) : hosts
       }
     }

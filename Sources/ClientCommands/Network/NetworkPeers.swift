@@ -41,7 +41,7 @@ struct NetworkPeers: AsyncParsableCommand {
           try await $0.listPeers(.with { $0.nodeID = node ?? "" }, options: options.callOptions)
         }
         for note in answer.notes where noted.insert(note).inserted { Terminal.warn(note) }
-        return try format.render(answer.peers, rows: answer.peers.map(Row.init))
+        return try format.render(answer.peers, as: Row.init)
       }
     }
   }

@@ -56,7 +56,7 @@ struct StatsCommand: AsyncParsableCommand {
         meter.add(answer.usage)
         let notes = answer.notes.map { TextTable.singleLine("warning: \($0)") }
         let rows = meter.rows(by: grouping, of: services)
-        let text = try format.render(rows, rows: rows.map(Row.init))
+        let text = try format.render(rows, as: Row.init)
         // Each sample clears the screen.
         if watching.watch, Terminal.Stream.output.takesStyles { return text + notes.map { $0 + "\n" }.joined() }
         for note in notes where noted.insert(note).inserted { Terminal.note(note) }

@@ -20,7 +20,7 @@ struct VolumeList: AsyncParsableCommand {
         if deleted { return try await trash(client) }
         let list = try await client.allVolumes(askNodes: true, sizes: !format.quiet, paths: true, options.callOptions)
         for note in list.notes { Terminal.note("note: \(note)") }
-        return try format.render(list.volumes, rows: list.volumes.map(VolumeRow.init))
+        return try format.render(list.volumes, as: VolumeRow.init)
       }
       // No event tells that a standby gets older.
       let watched = watching.watch ? try await client.allVolumes(paths: true, options.callOptions).volumes : []
