@@ -7,14 +7,13 @@ import WarrenProto
 struct OrderWait {
   let client: WarrenClient
   let options: GlobalOptions
-  var clock: any Clock<Duration> = .continuous
 
   /// - Throws: unless the certificate was issued.
   func result(of first: Warren_V1_CertificateStatus) async throws -> Warren_V1_CertificateStatus {
     let name = "certificate \(first.name)"
     let last: Warren_V1_CertificateStatus?
     do {
-      last = try await withDeadline(options.timeout ?? .seconds(600), clock: clock) { try await poll(from: first) }
+      last = try await withDeadline(options.timeout ?? .seconds(600)) { try await poll(from: first) }
     } catch is DeadlineExceeded {
       throw WarrenError(.deadlineExceeded, "\(name) is not issued yet; the order goes on; see: warren certificate list")
     }
@@ -33,7 +32,7 @@ struct OrderWait {
       let line = status.problem.isEmpty || status.failures > 0 ? "\(status.name): \(status.state)" : status.problem
       if line != shown { Terminal.note(line) }
       shown = line
-      try await clock.sleep(for: .milliseconds(500))
+      try await Task.sleep(for: .milliseconds(500))
       do {
         current = try await client.allCertificates(options.callOptions).first { $0.id == first.id }
       } catch let error where ErrorKind(error) == .unavailable {

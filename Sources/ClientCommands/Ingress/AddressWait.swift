@@ -10,7 +10,6 @@ struct AddressWait {
 
   let client: WarrenClient
   let options: GlobalOptions
-  var clock: any Clock<Duration> = .continuous
 
   /// - Returns: the holder.
   func run(for ip: String) async throws -> String {
@@ -21,7 +20,7 @@ struct AddressWait {
       steady = current == holders ? steady + 1 : 0
       holders = current
       if steady >= Self.steadyPolls, !holders.isEmpty { break }
-      try await clock.sleep(for: .seconds(1))
+      try await Task.sleep(for: .seconds(1))
     }
     if holders.count == 1 { return holders[0] }
     if holders.isEmpty {

@@ -24,7 +24,7 @@ extension Containers {
     for attempt in 1...Self.attempts {
       if cgroups.remove(id, killing: true) { return }
       // A killed process leaves its cgroup a moment later.
-      try await configuration.clock.sleep(for: .milliseconds(10) * attempt)
+      try await Task.sleep(for: .milliseconds(10) * attempt)
     }
     logger.warning("container.cgroup-stays", metadata: ["container": "\(id)"])
   }

@@ -18,7 +18,7 @@ extension Containers {
   /// - Throws: `WarrenError(.failedPrecondition)` naming what is missing or does not answer.
   package func checkMounts(_ spec: ContainerSpec) async throws {
     for mount in spec.mounts where mount.kind == .bind {
-      guard let isThere = try await NodePath.exists(mount.source, clock: configuration.clock) else {
+      guard let isThere = try await NodePath.exists(mount.source, clock: .continuous) else {
         throw WarrenError(
           .failedPrecondition,
           "the file system of \(mount.source), which is to be mounted at \(mount.target), does not answer; check its server, or unmount it")

@@ -47,7 +47,7 @@ extension Containers {
       } catch let error as WarrenError where attempt < Self.removeAttempts {
         // Still stopping, or its shim has just died and containerd is cleaning up behind it.
         logger.debug("container.delete.retry", metadata: ["container": "\(id)", "error": "\(error)"])
-        try await configuration.clock.sleep(for: .milliseconds(100) * attempt)
+        try await Task.sleep(for: .milliseconds(100) * attempt)
         try await kill(id, .kill, all: true)
       }
     }
@@ -62,7 +62,7 @@ extension Containers {
       for pid in processes { Glibc.kill(pid, SIGKILL) }
       logger.info("container.shim-ended", metadata: ["container": "\(id)", "pids": "\(processes)"])
       // The one that was just starting it may have done so meanwhile.
-      try await configuration.clock.sleep(for: .milliseconds(10) * attempt)
+      try await Task.sleep(for: .milliseconds(10) * attempt)
     }
     logger.warning("container.shim-stays", metadata: ["container": "\(id)"])
   }
@@ -83,7 +83,7 @@ extension Containers {
           break
         } catch  where attempt < Self.removeAttempts {
           // Still mounted by a shim that is going away.
-          try await configuration.clock.sleep(for: .milliseconds(100) * attempt)
+          try await Task.sleep(for: .milliseconds(100) * attempt)
         }
       }
     }

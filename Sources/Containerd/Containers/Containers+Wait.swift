@@ -18,7 +18,7 @@ extension Containers {
       } catch let error as WarrenError where error.code != .notFound {
         // containerd or the shim's connection went away in the middle; whether the task is still there decides.
         if let shim = Shim(of: id, namespace: client.namespace), let exit = try await wait(id, askingUntilContainerdIsBack: shim) { return exit }
-        try await configuration.clock.sleep(for: backoff.next())
+        try await Task.sleep(for: backoff.next())
         do {
           guard try await process(id) != nil else { throw WarrenError(.notFound, "the container \(id) is gone; its exit code is lost") }
         } catch let error as WarrenError where error.code != .notFound {
@@ -38,7 +38,7 @@ extension Containers {
         }
       }
       group.addTask {
-        while (try? await client.version()) == nil { try await configuration.clock.sleep(for: .milliseconds(100)) }
+        while (try? await client.version()) == nil { try await Task.sleep(for: .milliseconds(100)) }
         return nil
       }
       defer { group.cancelAll() }
@@ -56,7 +56,7 @@ extension Containers {
 
   /// - Returns: nil when it still runs after `limit`.
   func wait(_ id: String, atMost limit: Duration) async throws -> ExitStatus? {
-    do { return try await withDeadline(limit, clock: configuration.clock) { try await wait(id) } } catch is DeadlineExceeded { return nil }
+    do { return try await withDeadline(limit) { try await wait(id) } } catch is DeadlineExceeded { return nil }
   }
 
   /// How an end is told to people.

@@ -29,7 +29,7 @@ package struct Containers: Sendable {
     self.client = client
     self.configuration = configuration
     logger = client.logger
-    freezer = ContainerFreezer(cgroups: ContainerCgroups(namespace: client.namespace), clock: configuration.clock)
+    freezer = ContainerFreezer(cgroups: ContainerCgroups(namespace: client.namespace), clock: .continuous)
   }
 
   /// Every container, including those of which only a part is left.

@@ -12,7 +12,6 @@ import Worker
 struct FaultWatch: Service {
   private static let interval = Duration.seconds(10)
 
-  var clock: any Clock<Duration> = .continuous
   private let role: any NodeRole
   /// Nil when the mesh does not work on this node.
   private let peers: @Sendable () async -> [MeshPeerStatus]?
@@ -43,7 +42,7 @@ struct FaultWatch: Service {
       // Nil at first, so that a restart does not withdraw the report of a path that is still broken.
       var suspects: Set<NodeID>?
       while true {
-        try await clock.sleep(for: Self.interval)
+        try await Task.sleep(for: Self.interval)
         var faults = NodeFaults()
         let disks = [dataDirectory, "\(dataDirectory)/volumes"].compactMap(DiskSpace.init(of:))
         faults.isDiskLow = disks.contains { $0.isLow }

@@ -27,10 +27,10 @@ package struct IncomingTree: Sendable {
   }
 
   /// Stops before the disk's reserve is used up.
-  package func receive(over socket: Int32, mayChange: Bool, clock: any Clock<Duration>) async throws {
+  package func receive(over socket: Int32, mayChange: Bool) async throws {
     try await withCancellation {
       while (try? CopyRoom(in: directory.path).requireReserve()) != nil {
-        try await clock.sleep(for: Self.roomInterval)
+        try await Task.sleep(for: Self.roomInterval)
       }
       return WarrenError(.resourceExhausted, "no room for \(directory.name): the disk is full; free some space")
     } _: {

@@ -25,19 +25,14 @@ actor ReplicaFeeder {
   private let source: any ReplicaSource
   private let store: ReplicaStore
   private let makeSender: MakeSender
-  private let clock: any Clock<Duration>
   private let logger: Logger
   private let jobs = GroupJobs()
   private var groups: [String: Group] = [:]
 
-  init(
-    source: any ReplicaSource, store: ReplicaStore, clock: any Clock<Duration>,
-    logger: Logger, makeSender: @escaping MakeSender
-  ) {
+  init(source: any ReplicaSource, store: ReplicaStore, logger: Logger, makeSender: @escaping MakeSender) {
     self.source = source
     self.store = store
     self.makeSender = makeSender
-    self.clock = clock
     self.logger = logger
   }
 
@@ -84,7 +79,7 @@ actor ReplicaFeeder {
   private func sendLastCopy(_ plan: StandbyPlan) async {
     do {
       // A point-in-time copy is consistent even if a container did not stop.
-      _ = try await withDeadline(Self.shutdownLimit, clock: clock) {
+      _ = try await withDeadline(Self.shutdownLimit) {
         try await self.jobs.run(plan.id, isPreemptible: false) {
           try await self.send(plan, .copy(maxFreeze: Self.finalFreeze)) { _, _ in }
         }
@@ -100,7 +95,7 @@ actor ReplicaFeeder {
       do {
         return try await jobs.run(request.group, isPreemptible: false) { try await self.perform(request, report) }
       } catch let error as WarrenError where error.code == .unavailable && NodeTime.now.uptime < deadline {
-        try await clock.sleep(for: Self.pollInterval)
+        try await Task.sleep(for: Self.pollInterval)
       }
     }
   }

@@ -5,16 +5,14 @@ import VolumeStorage
 /// The receiving side of a node: it takes copies, promotes replicas, and retires those that have no plan any more.
 actor ReplicaKeeper {
   private let store: ReplicaStore
-  private let clock: any Clock<Duration>
   private let logger: Logger
   private let jobs = GroupJobs()
   /// Those that name this node as the standby's.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
 
-  init(store: ReplicaStore, clock: any Clock<Duration>, logger: Logger) {
+  init(store: ReplicaStore, logger: Logger) {
     self.store = store
-    self.clock = clock
     self.logger = logger
   }
 
@@ -54,7 +52,7 @@ actor ReplicaKeeper {
   func accept(_ connection: PeerConnection, for group: String) { connections[group]?.yield(connection) }
 
   nonisolated func serve(_ group: String, from sender: NodeID, _ connection: PeerConnection) async throws {
-    try await ReplicationLink.run(over: connection, clock: clock) { [self] link in
+    try await ReplicationLink.run(over: connection) { [self] link in
       var answer = ReplicationMessage.done
       do {
         let begin = try await link.receive()
@@ -84,7 +82,7 @@ actor ReplicaKeeper {
     connections[group] = sink
     defer { connections[group] = nil }
     let receiver = ReplicaReceiver(
-      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals, clock: clock)
+      plan: plan, directory: try store.directory(of: group), link: link, connections: arrivals)
     try await receiver.run()
   }
 

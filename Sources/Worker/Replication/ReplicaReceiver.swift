@@ -10,7 +10,6 @@ struct ReplicaReceiver: Sendable {
   let link: ReplicationLink
   /// The group's connections for rsync.
   let connections: AsyncStream<PeerConnection>
-  let clock: any Clock<Duration>
 
   /// Starts after the message `begin`.
   func run() async throws {
@@ -65,7 +64,7 @@ struct ReplicaReceiver: Sendable {
       guard (try? await connection.receive(atMost: ticket.utf8.count)) == Array(ticket.utf8) else { continue }
       connection.socket.setTimeout(seconds: 0)
       defer { connection.socket.shutDown() }
-      return try await tree.receive(over: connection.socket.descriptor, mayChange: mayChange, clock: clock)
+      return try await tree.receive(over: connection.socket.descriptor, mayChange: mayChange)
     }
     throw CancellationError()
   }

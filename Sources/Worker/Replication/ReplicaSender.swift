@@ -33,14 +33,13 @@ struct ReplicaSender: Sendable {
   let peers: PeerChannel
   let source: any ReplicaSource
   let store: ReplicaStore
-  let clock: any Clock<Duration>
   let isFenced: @Sendable (StandbyPlan) async -> Bool
   let report: FetchReport
 
   /// Nothing is frozen before the receiver has said that it is ready.
   func send(_ method: Method) async throws -> Outcome {
     try Rsync.requireProgram()
-    return try await ReplicationLink.run(over: try await connect(for: .replication), clock: clock) { link in
+    return try await ReplicationLink.run(over: try await connect(for: .replication)) { link in
       let isFenced = plan.isTemporary ? false : await isFenced(plan)
       let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
       guard case .ready(let token) = answer else { throw ReplicationMessage.unexpected }
@@ -80,7 +79,7 @@ struct ReplicaSender: Sendable {
     do {
       try await source.withStandbyCopy(of: originals, maxFreeze: maxFreeze) { copy in
         result.withLockedValue { $0 = Outcome() }
-        try await clock.sleep(for: TreeScan.copySettleTime)
+        try await Task.sleep(for: TreeScan.copySettleTime)
         var trees: [String: OriginalData] = [:]
         for (id, path) in copy.paths {
           trees[id] = OriginalData(ownPath: path, name: originals[id]?.name ?? id, identity: originals[id]?.identity)
@@ -167,7 +166,7 @@ struct ReplicaSender: Sendable {
     let isComplete: Bool
     do { isComplete = try await rsync.send(tree, over: socket, mayChange: mayChange, progress: progress) } catch {
       // If the receiver cut rsync off, its reason arrives meanwhile and ends the link.
-      if (error as? WarrenError)?.code == .unavailable { try await clock.sleep(for: Self.reasonWait) }
+      if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error
     }
     guard case .done = try await link.receive() else { throw ReplicationMessage.unexpected }

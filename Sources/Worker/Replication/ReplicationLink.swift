@@ -13,14 +13,13 @@ struct ReplicationLink: Sendable {
 
   /// Cancels `body` when the other end fails, closes the connection or falls silent.
   static func run<Value: Sendable>(
-    over connection: PeerConnection, clock: any Clock<Duration>,
-    _ body: @escaping @Sendable (ReplicationLink) async throws -> Value
+    over connection: PeerConnection, _ body: @escaping @Sendable (ReplicationLink) async throws -> Value
   ) async throws -> Value {
     connection.socket.setTimeout(seconds: silenceSeconds)
     defer { connection.socket.shutDown() }
     let heartbeats = Task {
       while true {
-        try await clock.sleep(for: heartbeat)
+        try await Task.sleep(for: heartbeat)
         try await connection.send([])
       }
     }

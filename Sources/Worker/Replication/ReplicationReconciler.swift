@@ -11,7 +11,6 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private let store: ReplicaStore
   private let feeder: ReplicaFeeder
   private let keeper: ReplicaKeeper
-  private let clock: any Clock<Duration>
   private let wakeUps = ChangeSignal()
   private let cleanUps = ChangeSignal()
   private var plans: [String: StandbyPlan] = [:]
@@ -19,21 +18,17 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
 
   /// - Parameter isFenced: whether the writers of this plan need a lease.
   package init(
-    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel,
-    clock: any Clock<Duration> = .continuous, logger: Logger,
+    volumes: VolumeReconciler, source: any ReplicaSource, peers: PeerChannel, logger: Logger,
     isFenced: @escaping @Sendable (StandbyPlan) async -> Bool
   ) {
     let store = ReplicaStore(directories: volumes.mounter.directories, copies: volumes.copies)
-    let keeper = ReplicaKeeper(store: store, clock: clock, logger: logger)
-    let makeSender: ReplicaFeeder.MakeSender = {
-      ReplicaSender(plan: $0, peers: peers, source: source, store: store, clock: clock, isFenced: isFenced, report: $1)
+    let keeper = ReplicaKeeper(store: store, logger: logger)
+    feeder = ReplicaFeeder(source: source, store: store, logger: logger) {
+      ReplicaSender(plan: $0, peers: peers, source: source, store: store, isFenced: isFenced, report: $1)
     }
-    feeder = ReplicaFeeder(
-      source: source, store: store, clock: clock, logger: logger, makeSender: makeSender)
     node = peers.node
     self.store = store
     self.keeper = keeper
-    self.clock = clock
     peers.serve(.replication) { try await keeper.serve($0, from: $1, $2) }
     peers.serve(.files) { group, _, connection in await keeper.accept(connection, for: group) }
   }
@@ -52,7 +47,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     await withDiscardingTaskGroup { group in
       group.addTask { for await _ in self.cleanUps.stream { await self.cleanUp() } }
       for await _ in wakeUps.stream {
-        while plans.values.contains(where: { $0.primary == node }), (try? await clock.sleep(for: Self.tick)) != nil {
+        while plans.values.contains(where: { $0.primary == node }), (try? await Task.sleep(for: Self.tick)) != nil {
           group.addTask { await self.feeder.sendDueCopy() }
         }
       }

@@ -108,8 +108,7 @@ final class ReplicationPair {
     _ method: ReplicaSender.Method = .copy(maxFreeze: .seconds(60)), report: @escaping FetchReport = { _, _ in }
   ) async throws -> ReplicaSender.Outcome {
     let sender = ReplicaSender(
-      plan: plan, peers: a.peers, source: a.source, store: a.store, clock: .continuous, isFenced: { _ in true },
-      report: report)
+      plan: plan, peers: a.peers, source: a.source, store: a.store, isFenced: { _ in true }, report: report)
     return try await sender.send(method)
   }
 
