@@ -1,13 +1,11 @@
 package import ClusterModel
 import NIOConcurrencyHelpers
-package import NIOCore
+import NIOCore
 import NIOPosix
 
 /// Asks a server inside of a network namespace whether it is well.
 package struct NetworkProbe: Sendable {
-  private let group: any EventLoopGroup
-
-  package init(group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton) { self.group = group }
+  package init() {}
 
   /// Its connection is closed when this returns.
   ///
@@ -38,7 +36,8 @@ package struct NetworkProbe: Sendable {
         let server = try ServerAddress(address, port: question.port)
         progress.withLockedValue { $0 = "no connection to \(server)" }
         let socket = try await Dial.connect(to: server, in: namespace)
-        return try await Exchange(question: question, server: server, progress: progress).run(over: socket, on: group.any())
+        return try await Exchange(question: question, server: server, progress: progress)
+          .run(over: socket, on: MultiThreadedEventLoopGroup.singleton.any())
       } catch let failure as DialFailure where failure.nextAddressMayAnswer {
         failures.append("\(failure)")
       } catch is CancellationError {

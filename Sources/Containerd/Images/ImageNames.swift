@@ -69,13 +69,13 @@ struct ImageNames: Sendable {
     }
   }
 
-  /// - Parameter collect: whether to wait until what only this name kept is gone.
+  /// Waits until what only this name kept is gone.
   /// - Returns: whether it was there.
-  func remove(_ name: String, collect: Bool) async throws -> Bool {
+  func remove(_ name: String) async throws -> Bool {
     let removed = try await unlessMissing {
       try await client.unary("remove image \(name)", timeout: .seconds(120), client.images.delete) {
         $0.name = name
-        $0.sync = collect
+        $0.sync = true
       }
     }
     return removed != nil

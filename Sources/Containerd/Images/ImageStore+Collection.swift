@@ -17,7 +17,7 @@ extension ImageStore {
     var kept = Self.normalize(try await inUse())
     for entry in try await names.all().sorted(on: \.usedAt) where needsSpace() && !kept.contains(entry.name) {
       guard await !pulls.references.contains(entry.name), try await names.isPulled(entry) else { continue }
-      _ = try await names.remove(entry.name, collect: true)
+      _ = try await names.remove(entry.name)
       logger.notice("image.collected", metadata: ["image": "\(entry.name)"])
       kept = Self.normalize(try await inUse())
     }

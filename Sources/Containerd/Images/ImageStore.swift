@@ -1,12 +1,11 @@
 package import ClusterModel
 package import Logging
-package import OCI
+import OCI
 
 /// The images of this node: pulls, loads, lists and removes them in containerd.
 package actor ImageStore {
   let client: ContainerdClient
   private let registry: RegistryConfiguration
-  private let platform: Platform
   let logger: Logger
   let pulls = SharedPulls()
   private let turns = DownloadTurns()
@@ -23,14 +22,10 @@ package actor ImageStore {
 
   /// - Parameters:
   ///   - owner: of the leases it makes; only one store at a time may have this one.
-  package init(
-    client: ContainerdClient, registry: RegistryConfiguration, platform: Platform = .current, owner: String = "",
-    logger: Logger
-  ) {
+  package init(client: ContainerdClient, registry: RegistryConfiguration, owner: String = "", logger: Logger) {
     leases = Leases(client: client, owner: owner)
     self.client = client
     self.registry = registry
-    self.platform = platform
     self.logger = logger
   }
 
@@ -154,7 +149,7 @@ package actor ImageStore {
   /// - Throws: `WarrenError` `.notFound`.
   package func remove(_ reference: String) async throws {
     let reference = try Self.parse(reference)
-    guard try await names.remove("\(reference)", collect: true) else {
+    guard try await names.remove("\(reference)") else {
       throw WarrenError(.notFound, "there is no image \(reference) on this node: see warren image list.")
     }
     logger.info("image.removed", metadata: ["image": "\(reference)"])
@@ -169,7 +164,7 @@ package actor ImageStore {
     for entry in try await names.all() {
       let kept = Self.normalize(try await inUse()).union(await pulls.references)
       if kept.contains(entry.name) { continue }
-      if try await names.remove(entry.name, collect: true) { removed.append(entry.name) }
+      if try await names.remove(entry.name) { removed.append(entry.name) }
     }
     let freed = max(0, before - (try await footprint()))
     logger.info("image.pruned", metadata: ["images": .array(removed.map { .string($0) }), "bytes": "\(freed)"])
@@ -235,7 +230,7 @@ package actor ImageStore {
   private func installer() async throws -> ImageInstaller {
     if snapshotter == nil { snapshotter = try await Unpacker.choose(client, leases: leases) }
     let name = snapshotter ?? "overlayfs"
-    return ImageInstaller(client: client, leases: leases, platform: platform, snapshotter: name)
+    return ImageInstaller(client: client, leases: leases, platform: .current, snapshotter: name)
   }
 
   private static func parse(_ reference: String) throws -> ImageReference {

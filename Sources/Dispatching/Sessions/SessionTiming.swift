@@ -4,17 +4,14 @@ package struct SessionTiming: Sendable, Equatable {
   static let patience = 3
 
   /// Rarely: what a worker's silence leads to has to wait for the grace of its node anyway.
-  package var workerInterval: Duration
+  package var workerInterval = Duration.seconds(2)
   /// Often: a worker leaves a manager that has fallen silent within less than 2 s.
-  package var managerInterval: Duration
+  package var managerInterval = Duration.milliseconds(500)
 
-  package init(workerInterval: Duration = .seconds(2), managerInterval: Duration = .milliseconds(500)) {
-    self.workerInterval = workerInterval
-    self.managerInterval = managerInterval
-  }
+  package init() {}
 
   /// - Parameter downAfter: how long a worker may be away before its node counts as down: its silence is noticed well before.
   package init(downAfter: Duration) {
-    self.init(workerInterval: min(.seconds(2), downAfter / 4))
+    workerInterval = min(workerInterval, downAfter / 4)
   }
 }

@@ -36,7 +36,7 @@ struct WorkerNode: Service {
   /// - Throws: when no containerd is found and none can be started.
   init(
     _ configuration: DaemonConfiguration, of cluster: ClusterID, bridge: BridgeClaim?, keys: [String], member: UInt64 = 0,
-    managers: [String] = [], listeners: [YieldingListener] = [], environment: Environment = .process,
+    managers: [String] = [], listeners: [YieldingListener] = [],
     journal: Worker.Journal, session: any ManagerSession, remote: NetworkSession, logger: Logger
   ) async throws {
     self.journal = journal
@@ -44,6 +44,7 @@ struct WorkerNode: Service {
     self.bridge = bridge
     let data = configuration.dataDirectory
     let nodeID = configuration.nodeID
+    let environment = Environment.process
     let searchPath = SearchPath(environment["PATH"]).directories
     var daemon = ContainerdDaemon.Configuration(directory: "\(data)/containerd", searchPath: searchPath)
     daemon.socketPath = configuration.containerdAddress
