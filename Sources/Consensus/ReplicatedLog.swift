@@ -26,9 +26,4 @@ package let maximumCommandSize = 1_572_864
 package struct Leadership: Sendable, Equatable {
   package var term: UInt64
   package var isLeader: Bool
-
-  package init(term: UInt64, isLeader: Bool) {
-    self.term = term
-    self.isLeader = isLeader
-  }
 }

@@ -16,11 +16,6 @@ package protocol ReplicatedStateMachine: Sendable {
 package struct CommittedEntry: Sendable {
   package var index: LogIndex
   package var command: [UInt8]
-
-  package init(index: LogIndex, command: [UInt8]) {
-    self.index = index
-    self.command = command
-  }
 }
 
 package enum ApplyOutcome: Sendable {

@@ -8,12 +8,6 @@ package struct ForwardFilter: Sendable, Hashable {
   /// The interfaces whose packets it drops.
   package var interfaces: [String]
 
-  package init(table: String, chain: String, interfaces: [String]) {
-    self.table = table
-    self.chain = chain
-    self.interfaces = interfaces
-  }
-
   /// iptables' own chain, to which `ForwardPolicy` adds rules.
   package var isOpenedByWarren: Bool { table == "ip filter" && chain == "FORWARD" }
 

@@ -6,13 +6,6 @@ package struct InputFilter: Sendable, Hashable {
   package var isUFW: Bool
   package var closedPorts: [Int]
 
-  package init(table: String, chain: String, isUFW: Bool, closedPorts: [Int]) {
-    self.table = table
-    self.chain = chain
-    self.isUFW = isUFW
-    self.closedPorts = closedPorts
-  }
-
   /// Nil when nftables does not answer.
   package static func find(closing ports: [Int], transport: String = "tcp") async -> [InputFilter]? {
     await Ruleset.json().map { parse($0, ports: ports, transport: transport) }

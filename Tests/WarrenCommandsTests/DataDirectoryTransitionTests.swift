@@ -7,9 +7,9 @@ import NodeMembership
 import Raft
 import RaftStorage
 import Testing
-import WarrenAPI
 
 @testable import NodeDaemon
+@testable import WarrenAPI
 
 /// What becomes of a data directory when its node is promoted, demoted or removed, also when that is cut short.
 @Suite struct DataDirectoryTransitionTests {

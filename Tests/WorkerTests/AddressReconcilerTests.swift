@@ -70,7 +70,7 @@ import Testing
     let address = AddressReconciler(host: host, clock: clock, logger: logger)
     await address.take(journal)
     await address.reconcile()
-    _ = await address.restore([AdoptedContainer(proxy(), isServing: true)])
+    _ = await address.restore([AdoptedContainer(container: proxy(), isServing: true)])
     await address.reconcile()
     return address
   }

@@ -48,7 +48,7 @@ import Testing
   }
 
   private func adopted(_ task: ClusterTask, isServing: Bool = true) -> AdoptedContainer {
-    AdoptedContainer(TaskContainer(task: task, attempt: 0), isServing: isServing)
+    AdoptedContainer(container: TaskContainer(task: task, attempt: 0), isServing: isServing)
   }
 
   @Test func onlyATaskThatUsesTheAPIGetsTheSocket() async throws {

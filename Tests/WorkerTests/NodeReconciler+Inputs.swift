@@ -1,6 +1,7 @@
 import ClusterModel
 import TestKit
-import Worker
+
+@testable import Worker
 
 extension NodeReconciler {
   /// Prepares a container, and returns what the runtime would have got.
@@ -10,7 +11,7 @@ extension NodeReconciler {
     for task: ClusterTask, image: ContainerImage = .fake(), progress: @escaping @Sendable (String) -> Void = { _ in },
     check: (ContainerInputs) throws -> Void = { _ in }
   ) async throws -> ContainerInputs {
-    var request = ContainerRequest(TaskContainer(task: task, attempt: 0), progress: progress)
+    var request = ContainerRequest(container: TaskContainer(task: task, attempt: 0), progress: progress)
     request.inputs.image = image
     var given = ContainerInputs()
     _ = try await prepare(request) { inputs in

@@ -93,7 +93,7 @@ final class OwnPortReconcilerTests: Sendable {
   }
 
   @Test func aRunningContainerCountsWithoutAJournal() async throws {
-    let container = AdoptedContainer(TaskContainer(task: task(), attempt: 0), isServing: true)
+    let container = AdoptedContainer(container: TaskContainer(task: task(), attempt: 0), isServing: true)
     try await withDaemon(journal: Assignment(), running: [container]) { _, holder in
       try await awaitYield()
       #expect(await holder.moves == [true])

@@ -4,11 +4,6 @@ package struct ProbeFilter: Sendable, Hashable {
   package var table: String
   package var chain: String
 
-  package init(table: String, chain: String) {
-    self.table = table
-    self.chain = chain
-  }
-
   package static func find(device: String, range: String) async -> ProbeFilter? {
     await Ruleset.json().flatMap { parse($0, device: device, range: range) }
   }

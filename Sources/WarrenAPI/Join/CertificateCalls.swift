@@ -50,17 +50,6 @@ package struct CertificateCalls: Sendable {
     /// What the other managers have been told, nil where they do not say it.
     package var nodeDown: Duration?
     package var raftProfile: String?
-
-    package init(
-      credentials: NodeCredentials, sealingKeys: SealingKeyring? = nil, managers: [ClusterJoin.Manager], nodeDown: Duration? = nil,
-      raftProfile: String? = nil
-    ) {
-      self.credentials = credentials
-      self.sealingKeys = sealingKeys
-      self.managers = managers
-      self.nodeDown = nodeDown
-      self.raftProfile = raftProfile
-    }
   }
 
   /// The next certificate of this node.

@@ -30,18 +30,7 @@ package struct ClusterJoin: Sendable {
     package var apiAddress: String
     package var raftAddress: String
     /// Its number among the members of Raft; 0 for one of a version that had none.
-    package var memberID: UInt64
-
-    package init(node: NodeID, apiAddress: String, raftAddress: String, memberID: UInt64 = 0) {
-      self.node = node
-      self.apiAddress = apiAddress
-      self.raftAddress = raftAddress
-      self.memberID = memberID
-    }
-
-    init(_ wire: Warren_V1_JoinManager) {
-      self.init(node: NodeID(wire.nodeID), apiAddress: wire.apiAddress, raftAddress: wire.raftAddress, memberID: wire.memberID)
-    }
+    package var memberID: UInt64 = 0
   }
 
   private let addresses: [HostPort]
@@ -150,6 +139,13 @@ package struct ClusterJoin: Sendable {
     return Member(
       credentials: credentials, sealingKeys: answer.sealingKeys.isEmpty ? nil : try SealingKeyring(text: answer.sealingKeys),
       managers: answer.managers.map(Manager.init), through: address, notes: answer.notes.map(SafeText.singleLine))
+  }
+}
+
+extension ClusterJoin.Manager {
+  init(_ wire: Warren_V1_JoinManager) {
+    self.init(
+      node: NodeID(wire.nodeID), apiAddress: wire.apiAddress, raftAddress: wire.raftAddress, memberID: wire.memberID)
   }
 }
 

@@ -17,7 +17,7 @@ extension Agent {
       guard case .running? = states[record.containerID] else { return nil }
       var container = record.container
       container.task.status = record.status
-      return AdoptedContainer(container, isServing: Self.isServing(record))
+      return AdoptedContainer(container: container, isServing: Self.isServing(record))
     }
     try await patiently { try await self.lifecycle.restore(running) }
     let wanted = WantedContainers(containers: Set(alive.map(\.containerID)), tasks: Set(records.map(\.task.id)))

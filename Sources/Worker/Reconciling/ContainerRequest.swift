@@ -5,9 +5,4 @@ package struct ContainerRequest: Sendable {
   package var inputs = ContainerInputs()
   /// Reports what the task waits for. An empty text clears it.
   package var progress: @Sendable (String) -> Void
-
-  package init(_ container: TaskContainer, progress: @escaping @Sendable (String) -> Void) {
-    self.container = container
-    self.progress = progress
-  }
 }

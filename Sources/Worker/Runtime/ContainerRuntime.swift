@@ -90,11 +90,6 @@ package struct TaskContainer: Sendable, Hashable {
   package var task: ClusterTask
   package var attempt: Int
 
-  package init(task: ClusterTask, attempt: Int) {
-    self.task = task
-    self.attempt = attempt
-  }
-
   package var id: String { "\(task.id)-\(attempt)" }
 
   static func task(ofContainer id: String) -> TaskID? { id.lastIndex(of: "-").map { TaskID(String(id[..<$0])) } }
@@ -105,11 +100,6 @@ package struct WantedContainers: Sendable, Hashable {
   package var containers: Set<String>
   /// Whose logs are kept.
   package var tasks: Set<TaskID>
-
-  package init(containers: Set<String>, tasks: Set<TaskID>) {
-    self.containers = containers
-    self.tasks = tasks
-  }
 }
 
 /// A container as the engine knows it.

@@ -35,7 +35,7 @@ final class StoppedTaskAccess: Sendable {
     await stopped.removal?.value
     try await around.awaitPredecessors(stopped.container.task) { _ in }
     do {
-      _ = try await around.lifecycle.create(ContainerRequest(stopped.container) { _ in })
+      _ = try await around.lifecycle.create(ContainerRequest(container: stopped.container) { _ in })
       try await body(stopped.container.id)
     } catch {
       try? await remove(stopped.container)

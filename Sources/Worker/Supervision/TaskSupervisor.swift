@@ -172,7 +172,7 @@ package final class TaskSupervisor: Sendable {
         return send(.rejected(message: "service \(name), whose network it shares, does not run on this node"))
       }
       joined.withLockedValue { $0 = owner?.id }
-      var request = ContainerRequest(container) { self.send(.progress($0)) }
+      var request = ContainerRequest(container: container) { self.send(.progress($0)) }
       request.inputs.networkOwner = owner
       send(.created(try await around.lifecycle.create(request)))
     } catch {

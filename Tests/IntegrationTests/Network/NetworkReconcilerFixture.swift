@@ -3,7 +3,8 @@ import Foundation
 import HostNetwork
 import Logging
 import TestKit
-import Worker
+
+@testable import Worker
 
 /// A node that is alone in its cluster network, with real namespaces, rules and resolver, but no containers.
 struct NetworkReconcilerFixture: Sendable {

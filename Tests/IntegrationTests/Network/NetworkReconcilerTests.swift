@@ -4,7 +4,8 @@ import HostNetwork
 import NIOConcurrencyHelpers
 import TestKit
 import Testing
-import Worker
+
+@testable import Worker
 
 /// Needs root, iproute2, nftables, python3 and busybox-static.
 @Suite(.serialized, .timeLimit(.minutes(10))) struct NetworkReconcilerTests {
@@ -13,7 +14,7 @@ import Worker
     _ container: TaskContainer, by reconciler: NetworkReconciler, owner: TaskContainer? = nil,
     progress: @escaping @Sendable (String) -> Void = { _ in }
   ) async throws -> ContainerInputs.Network {
-    var request = ContainerRequest(container, progress: progress)
+    var request = ContainerRequest(container: container, progress: progress)
     request.inputs.networkOwner = owner
     var network: ContainerInputs.Network?
     let created = try await reconciler.prepare(request) { inputs in
@@ -74,13 +75,13 @@ import Worker
         try await reconciler.transition(containers[0], to: .serving)
       }
       try await serving(on: node) {
-        let running = containers.prefix(2).map { AdoptedContainer($0, isServing: true) }
+        let running = containers.prefix(2).map { AdoptedContainer(container: $0, isServing: true) }
         try await node.life(journal: losesJournal ? Assignment() : state, running: running) { _ in
           #expect(try await [node.askVirtualIP(), node.askPort()] == ["web", "web"])
           try await eventually("the name resolves") { try await node.resolve("web").contains("\(node.virtualIP)") }
           #expect(node.test.node.list() == ["client-0", "web-0"] && files(on: node) == ["client-0", "web-0"])
         }
-        let unready = containers.prefix(2).map { AdoptedContainer($0, isServing: false) }
+        let unready = containers.prefix(2).map { AdoptedContainer(container: $0, isServing: false) }
         try await node.life(journal: state, running: unready) { _ in
           try await eventually("it gets no traffic") { try await [node.askVirtualIP(), node.askPort()] == ["", ""] }
         }
@@ -106,7 +107,7 @@ import Worker
       let web = node.container("web", host: 2)
       try await node.life(journal: node.state([web])) { reconciler in
         await #expect(throws: WarrenError.self) {
-          try await reconciler.prepare(ContainerRequest(web) { _ in }) { _ in
+          try await reconciler.prepare(ContainerRequest(container: web) { _ in }) { _ in
             throw WarrenError(.internalError, "failed")
           }
         }

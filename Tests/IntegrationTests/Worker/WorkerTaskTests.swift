@@ -4,7 +4,8 @@ import HostNetwork
 import OCI
 import TestKit
 import Testing
-import Worker
+
+@testable import Worker
 
 /// Needs root, containerd, runc, iproute2, nftables and busybox-static.
 @Suite("A worker on real containerd: tasks", .serialized) struct WorkerTaskTests {
@@ -271,7 +272,7 @@ import Worker
         let task = node.task("t") { $0.container.mounts = [Mount(kind: .bind, source: "/no/such", target: "/x")] }
         let error = await #expect(throws: WarrenError.self) {
           try await withDeadline(.seconds(60)) {
-            let request = ContainerRequest(TaskContainer(task: task, attempt: 0)) { _ in }
+            let request = ContainerRequest(container: TaskContainer(task: task, attempt: 0)) { _ in }
             return try await reconcilers.prepare(request) { _ in CreatedContainer(address: "") }
           }
         }

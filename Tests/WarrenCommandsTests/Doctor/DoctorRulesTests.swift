@@ -1,8 +1,8 @@
 import ClusterModel
 import Foundation
-import HostNetwork
 import Testing
 
+@testable import HostNetwork
 @testable import NodeCommands
 @testable import NodeDaemon
 

@@ -7,9 +7,9 @@ import GRPCCore
 import Listeners
 import SwiftProtobuf
 import Testing
-import WarrenAPI
 
 @testable import ManagerAPI
+@testable import WarrenAPI
 
 /// Joining over a real connection.
 @Suite(.timeLimit(.minutes(10))) struct JoinTests {
