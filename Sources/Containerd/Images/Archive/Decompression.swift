@@ -26,13 +26,17 @@ enum Decompression: String, Sendable {
     var head: [UInt8] = []
     while head.count < magicBytes, let chunk = try await archive.first(where: { _ in true }) { head += chunk }
     guard !head.isEmpty else { throw TarReader.damaged("it is empty") }
-    let whole = Resumed(head: head, rest: archive)
+    let unread = Mutex<[UInt8]?>(head)
+    let whole = AsyncThrowingStream {
+      if let head = unread.withLock({ $0.take() }) { return head }
+      return try await archive.first { _ in true }
+    }
     guard let format = Decompression(magic: head) else { return try await body(whole) }
     return try await format.filter(whole, body)
   }
 
   private func filter<R: Sendable>(
-    _ compressed: Resumed, _ body: (ChildCommand.Output) async throws -> R
+    _ compressed: ChildCommand.Output, _ body: (ChildCommand.Output) async throws -> R
   ) async throws -> R {
     var command = ChildCommand(rawValue, ["-d", "-c", "-q"])
     command.input = .stream { write in for try await chunk in compressed { try await write(chunk) } }
@@ -49,26 +53,5 @@ enum Decompression: String, Sendable {
       guard let line = errors.withLock({ $0 }).split(separator: UInt8(ascii: "\n")).first else { throw error }
       throw TarReader.damaged(String(decoding: line, as: UTF8.self))
     }
-  }
-
-  /// A stream of which some has been read already.
-  private struct Resumed: AsyncSequence, Sendable {
-    typealias Element = [UInt8]
-    typealias Failure = any Error
-
-    let head: [UInt8]
-    let rest: AsyncThrowingStream<[UInt8], any Error>
-
-    struct AsyncIterator: AsyncIteratorProtocol {
-      var head: [UInt8]?
-      var rest: AsyncThrowingStream<[UInt8], any Error>.AsyncIterator
-
-      mutating func next() async throws -> [UInt8]? {
-        if let first = head.take() { return first }
-        return try await rest.next()
-      }
-    }
-
-    func makeAsyncIterator() -> AsyncIterator { AsyncIterator(head: head, rest: rest.makeAsyncIterator()) }
   }
 }
