@@ -117,10 +117,9 @@ extension DataPlan {
   ) throws -> [Finding] {
     var plan = self
     if releasingPins { plan.abandoned = try PathClaims.releasePaths(of: id, now: now, in: &transaction) }
-    if transaction.base.service(id)?.revision == transaction.view.service(id)?.revision { plan.remakesPaths = false }
-    let findings = try plan.apply(to: [id], in: &transaction)
     let isSameTemplate = transaction.base.service(id)?.revision == transaction.view.service(id)?.revision
-    return findings.filter { $0.kind != .dataKept || !isSameTemplate }
+    if isSameTemplate { plan.remakesPaths = false }
+    return try plan.apply(to: [id], in: &transaction).filter { $0.kind != .dataKept || !isSameTemplate }
   }
 
   package func apply(toRollbackOf service: ClusterService, in transaction: inout StoreTransaction) throws -> [Finding] {
