@@ -113,7 +113,7 @@ extension Restic {
     var before: Line?
     repeat {
       before = reading.value.withLock { $0.status }
-      try await clock.sleep(for: Self.stallTimeout)
+      try await Task.sleep(for: Self.stallTimeout)
     } while before != reading.value.withLock({ $0.status })
     return ResticMessages().timeout(after: Self.stallTimeout, repository: repository)
   }

@@ -29,7 +29,6 @@ package struct Restic: Sendable {
   package var cacheDirectory: String?
   /// How long to wait for a lock that is not stale.
   package var lockTimeout = Duration.seconds(60)
-  package var clock: any Clock<Duration> = .continuous
 
   package init(_ access: BackupAccess, _ part: Part) {
     self.access = access
@@ -68,7 +67,7 @@ package struct Restic: Sendable {
       guard exit.status != 0, exit.messages.isLocked, !hasUnlocked || waited < lockTimeout else { return exit }
       if hasUnlocked {
         let pause = min(max(Self.lockInterval, waited / 2), lockTimeout - waited)
-        try await clock.sleep(for: pause)
+        try await Task.sleep(for: pause)
         waited += pause
       }
       _ = try await attempt(["unlock"], in: "/", timeout: Self.shortTimeout, wrapper: LockOwner.unlocking) { _ in }
@@ -105,7 +104,7 @@ package struct Restic: Sendable {
       return log.value.withLock { $0.messages }
     }
     do {
-      let exit = try await command.run(timeout: timeout, clock: clock, errors: note) {
+      let exit = try await command.run(timeout: timeout, errors: note) {
         for try await piece in $0 { try await output(piece) }
       }
       return Exit(status: exit.status, messages: messages())
