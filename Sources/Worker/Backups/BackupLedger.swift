@@ -58,7 +58,7 @@ actor BackupLedger {
   }
 
   /// Sends each record that changes until the leader acknowledges it. Runs until cancelled.
-  func report(to send: BackupReconciler.Report) async {
+  func report(to send: BackupReconciler.Report, clock: any Clock<Duration>) async {
     for await _ in wakeUps.stream {
       while !unreported.isEmpty, !Task.isCancelled {
         let ids = Array(unreported.prefix(Self.recordsPerReport))
@@ -66,7 +66,7 @@ actor BackupLedger {
         do { try await send(ids.compactMap { records[$0] }) } catch {
           unreported.formUnion(ids)
           logger.debug("backup.not-reported", metadata: ["error": "\(error)"])
-          try? await Task.sleep(for: .seconds(2))
+          try? await clock.sleep(for: .seconds(2))
         }
       }
     }

@@ -56,7 +56,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   }
 
   package func run() async {
-    async let reporting: Void = ledger.report(to: report)
+    async let reporting: Void = ledger.report(to: report, clock: .continuous)
     var timer: Task<Void, any Error>?
     for await _ in wakeUps.stream {
       timer?.cancel()
