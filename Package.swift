@@ -367,10 +367,8 @@ let package = Package(
       "ManagerTests",
       [
         "ClusterModel", "ClusterTLS", "GRPCSupport", "Orchestration", "Raft", "RaftStorage", "RaftTransport",
-        "ClusterSecurity",
-        "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
-        "Leader",
-        "WarrenAPI", "TestKit", "Worker",
+        "ClusterSecurity", "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership",
+        "Conditions", "Dispatching", "Leader", "WarrenAPI", "TestKit", "Worker",
         "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench", "Lego", .x509,
         .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,

@@ -35,10 +35,11 @@ import Testing
   }
 
   /// Each of these has found a fault of another kind.
-  @Test(arguments: [
-    785, 2430, 10187, 10325, 10549, 10561, 10728, 10968, 10976, 10991, 11175,
-    20227, 20239, 20253, 20261, 20369, 20553, 21643, 30060, 30288, 31160, 31702, 32361,
-  ] as [UInt64])
+  @Test(
+    arguments: [
+      785, 2430, 10187, 10325, 10549, 10561, 10728, 10968, 10976, 10991, 11175,
+      20227, 20239, 20253, 20261, 20369, 20553, 21643, 30060, 30288, 31160, 31702, 32361,
+    ] as [UInt64])
   func aFixedFaultStaysFixed(seed: UInt64) throws {
     #expect(try DataRun(seed: seed).violation?.description == nil)
   }
