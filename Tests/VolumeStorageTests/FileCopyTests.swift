@@ -113,11 +113,14 @@ struct FileCopyTests {
   }
 
   @Test func aDirectoryThatBecomesALinkIsNotWrittenThrough() async throws {
-    try await unpack { write in
+    let archive: ArchiveSource = { write in
       try await write(TarMember(name: RawPath("dir".utf8), kind: .directory).header)
       try await scratch.shell("mv root/to/dir root/to/moved; ln -s $PWD/outside root/to/dir")
       try await write(TarMember(name: RawPath("dir/a".utf8), kind: .file).header + TarMember.endOfArchive)
     }
+    // Not through `unpack`, whose writes return before the piece is extracted.
+    let destination = CopyDestination(path: "/to", sourceName: nil)
+    try await TreeExtractor.extract(archive, to: destination, in: root, ownership: .archive)
     #expect(try await words("cat outside/*; ls root/to/moved") == "secret a")
   }
 
