@@ -145,7 +145,8 @@ import Testing
     let db = DataService("db", .path("./data"))
     try cluster.up(DataFile(db), from: .on(1))
     try cluster.down()
-    try cluster.up(DataFile(db, machine: 2))
+    let refusal = #expect(throws: WarrenError.self) { try cluster.up(DataFile(db, machine: 2)) }
+    #expect(refusal?.message.contains("which its constraints exclude") == true)
     let findings = try cluster.deploy(DataFile(db, machine: 2), from: .on(2), usesLocal: true)
     #expect(findings.text(.dataLeftBehind).contains("/home/a/shop/data on node n1 is left behind"))
   }
