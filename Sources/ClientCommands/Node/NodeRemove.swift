@@ -23,7 +23,9 @@ struct NodeRemove: AsyncParsableCommand {
   func run() async throws {
     try await options.withClient { client in
       let request = Warren_V1_RemoveNodeRequest.with {
-        ($0.id, $0.force, $0.requestID) = (id, force, newRequestID())
+        $0.id = id
+        $0.force = force
+        $0.requestID = newRequestID()
       }
       let answer = try await client.call { try await $0.removeNode(request, options: options.callOptions) }
       for note in answer.notes { Terminal.note("Note: \(note)") }

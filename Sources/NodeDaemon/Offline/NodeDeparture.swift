@@ -89,7 +89,9 @@ package struct NodeDeparture: Sendable {
     @Sendable func tls(_ own: NodeCredentials) -> ManagerTLS { ManagerTLS(CurrentCredentials(own), now: { .now }) }
     try await WarrenClient.connected(to: ManagerReach(managers), tls: tls(own)) { client in
       let request = Warren_V1_RemoveNodeRequest.with {
-        ($0.id, $0.force, $0.requestID) = (node, force, newRequestID())
+        $0.id = node
+        $0.force = force
+        $0.requestID = newRequestID()
       }
       let before = try await client.node(node).availability
       do {
