@@ -1,23 +1,35 @@
 import Glibc
+import Synchronization
 import SystemPackage
 
 /// Loopback ports for the servers of a test.
 package enum TemporaryPorts {
-  /// Ports that nobody listens on now, and that the kernel gives to no outgoing connection.
-  package static func free(_ count: Int) throws -> [Int] {
-    var ports: Set<Int> = []
-    for _ in 0..<1000 where ports.count < count {
-      let port = Int.random(in: 20_000..<32_000)
-      if try isFree(port) { ports.insert(port) }
+  /// Below the ports that the kernel gives to outgoing connections.
+  private static let range = 10_000..<32_000
+  /// Ports are handed out in turn, because a test may leave its port closed for a while and then listen on it.
+  private static let cursor = Mutex(Int.random(in: range))
+
+  /// A port that nobody listens on now, and that no other test of this process has.
+  package static func next() -> Int {
+    for _ in range {
+      let port = cursor.withLock { cursor in
+        cursor = range.contains(cursor + 1) ? cursor + 1 : range.lowerBound
+        return cursor
+      }
+      if isFree(port) { return port }
     }
-    guard ports.count == count else { throw Errno.addressInUse }
-    return Array(ports)
+    fatalError("no loopback port in \(range) can be bound: \(Errno(rawValue: errno))")
   }
 
-  private static func isFree(_ port: Int) throws -> Bool {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    guard descriptor >= 0 else { throw Errno(rawValue: errno) }
+  package static func free(_ count: Int) -> [Int] { (0..<count).map { _ in next() } }
+
+  private static func isFree(_ port: Int) -> Bool {
+    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+    guard descriptor >= 0 else { return false }
     defer { close(descriptor) }
+    // A child that another test starts now holds this socket until its exec. With this option it blocks no server.
+    var on: CInt = 1
+    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<CInt>.size))
     var address = sockaddr_in(loopback: UInt16(port))
     return withUnsafePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0 }

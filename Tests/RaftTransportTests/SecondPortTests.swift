@@ -7,7 +7,7 @@ import Testing
 
 struct SecondPortTests {
   @Test func membersReachOneThatYieldsItsPortAndTakesItBack() async throws {
-    let free = try TemporaryPorts.free(2)
+    let free = TemporaryPorts.free(2)
     let ports = OwnPort(.raft, port: UInt16(free[0]), secondPort: UInt16(free[1]))
     let first = HostPort(host: "127.0.0.1", port: free[0])
     let listener = try YieldingListener(ports, host: first.host, for: .managers)

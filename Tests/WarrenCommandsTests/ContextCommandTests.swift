@@ -94,7 +94,7 @@ import Testing
     let address = try await manager.run("cluster", "join-token", "worker").output.split(separator: " ").first { $0.hasPrefix("127.0.0.1:") }
     let second = try await WarrenProcess.run([
       "cluster", "init", "--manager-only", "--node-id", "n2", "--metrics-addr", "off", "--data-dir", manager.directory + "/second", "--socket",
-      manager.directory + "/s2", "--bind-addr", "127.0.0.1:\(Int.random(in: 20000..<60000))", "--api-addr", String(try #require(address)),
+      manager.directory + "/s2", "--bind-addr", "127.0.0.1:\(unusedPort())", "--api-addr", String(try #require(address)),
     ])
     #expect(second.code == 1 && second.errors.contains("cannot serve the API on") && second.errors.contains("another program listens there"))
   }

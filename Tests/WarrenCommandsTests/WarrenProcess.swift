@@ -1,5 +1,4 @@
 import Foundation
-import Synchronization
 import TestKit
 import Testing
 
@@ -95,24 +94,4 @@ final class ManagerProcess {
   }
 }
 
-private let nextPort = Mutex(Int.random(in: 10000..<30000))
-
-/// One of the loopback's that nobody listens on, below those that the kernel gives to connections. Never the same twice.
-func unusedPort() -> Int {
-  while true {
-    let port = nextPort.withLock { next in
-      next = next >= 32000 ? 10000 : next + 1
-      return next
-    }
-    let socket = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    defer { close(socket) }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = UInt16(port).bigEndian
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    let bound = withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) }
-    }
-    if bound == 0 { return port }
-  }
-}
+func unusedPort() -> Int { TemporaryPorts.next() }

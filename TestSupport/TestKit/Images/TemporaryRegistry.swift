@@ -28,7 +28,7 @@ package struct TemporaryRegistry: Sendable {
       try Data(made.standardOutput.utf8).write(to: URL(filePath: "\(directory)/htpasswd"))
       configuration += "auth: { htpasswd: { realm: warren-test, path: \(directory)/htpasswd } }\n"
     }
-    let port = try TemporaryPorts.free(1)[0]
+    let port = TemporaryPorts.next()
     configuration = configuration.replacing("127.0.0.1:0", with: "127.0.0.1:\(port)")
     try Data(configuration.utf8).write(to: URL(filePath: "\(directory)/config.yml"))
     let registry = TemporaryRegistry(address: "127.0.0.1:\(port)", storage: RegistryStorage(root: "\(directory)/data"))

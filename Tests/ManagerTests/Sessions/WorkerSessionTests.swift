@@ -154,7 +154,7 @@ import Worker
       // The kernel takes connections for it; nobody ever reads.
       let silent = try SilentListener()
       defer { silent.close() }
-      let dead = "127.0.0.1:\(try TemporaryPorts.free(1)[0])"
+      let dead = "127.0.0.1:\(TemporaryPorts.next())"
       let dialled = NIOLockedValueBox<[String]>([])
       let addresses = [silent.address, dead, fixture.managers[0].address]
       let session = try fixture.session(seeds: addresses) { address in dialled.withLockedValue { $0.append(address) } }
@@ -170,7 +170,7 @@ import Worker
 
   @Test func saysWhatBecameOfEachWhenNoneAnswers() async throws {
     try await SessionFixture.run { fixture in
-      let dead = try TemporaryPorts.free(2).map { "127.0.0.1:\($0)" }
+      let dead = TemporaryPorts.free(2).map { "127.0.0.1:\($0)" }
       let session = try fixture.session(seeds: dead + ["nonsense"])
       let error = await #expect(throws: WarrenError.self) { _ = try await session.open(SessionFixture.node) }
       #expect(error?.code == .unavailable)
@@ -209,7 +209,7 @@ struct SilentListener {
   private let descriptor: Int32
 
   init(backlog: Int32 = 16) throws {
-    let port = try TemporaryPorts.free(1)[0]
+    let port = TemporaryPorts.next()
     address = "127.0.0.1:\(port)"
     descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     var name = sockaddr_in()

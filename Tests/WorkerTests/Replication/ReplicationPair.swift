@@ -63,7 +63,7 @@ final class ReplicationPair {
   private let listening: Task<Void, Never>
 
   init(isMove: Bool = false) async throws {
-    let port = UInt16(try TemporaryPorts.free(1)[0])
+    let port = UInt16(TemporaryPorts.next())
     a = Node("a", base: base, port: port)
     b = Node("b", base: base, port: port)
     var group = StandbyGroup(id: "g", primary: "a")
