@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="data chaos faults e2e"
+all="data leases chaos faults e2e"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 seed=$(commit_seed)
@@ -22,6 +22,7 @@ for part in "${parts[@]}"; do
       step data-model env WARREN_DATA_SEEDS="$seed-$((seed + 1999))" "$products/warrenPackageTests.xctest" \
         --testing-library swift-testing --filter DataModelTests
       ;;
+    leases) step leases scripts/sim.sh leases --runs 50000 ;;
     chaos)
       need_debug
       for schedule in 1 "$seed"; do

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh
 source scripts/test-steps.sh
 
-all="test generated standin containerd faults release e2e mutants compose upgrade lima package clone vm"
+all="test generated mutants standin faults release vm containerd e2e compose upgrade lima package clone"
 read -ra parts <<<"$(tr , ' ' <<<"${*:-$all}")"
 check_names part "$all" "${parts[@]}"
 seed=$(commit_seed)
@@ -37,8 +37,9 @@ begin test-all
 purposes=(build run test lima buildah)
 # Checked before the first part, so that a run does not fail for it hours later.
 if wants 'e2e|compose|package'; then purposes+=(conda); fi
+if wants vm; then purposes+=(vm); fi
 required dependencies scripts/dependencies.sh "${purposes[@]}"
-# The first five parts need neither build, and leave much processor time unused.
+# The parts before "release" need neither build, and leave processor time unused.
 if wants 'release|e2e|compose|upgrade|lima|package|clone|vm'; then
   start_idle build-release make --no-print-directory build
 fi
@@ -47,7 +48,7 @@ if wants 'e2e|upgrade'; then
   start_idle build-earlier bash -ec \
     'for release in test/compatibility/releases/*; do test/compatibility/released-binary.sh "${release##*/}"; done'
 fi
-# In the order of $all. The parts after e2e run beside it, because it mostly waits.
+# In the order of $all. The long parts run in the background, beside those that mostly wait.
 for part in $all; do
   wants "$part" || continue
   case $part in
@@ -56,7 +57,7 @@ for part in $all; do
     mutants)
       # The simulators use virtual time, so load cannot change their result.
       start_idle mutants bash -ec \
-        'scripts/sim.sh mutants 2000; scripts/sim.sh rollout-mutants 2000; scripts/sim.sh lease-mutants 50000'
+        'scripts/sim.sh mutants 2000; scripts/sim.sh rollout-mutants 2000; scripts/sim.sh lease-mutants 10000'
       ;;
     standin)
       step standin-conformance test/lima/standin/conformance.sh
@@ -111,10 +112,11 @@ for part in $all; do
       ;;
     vm)
       need_release
-      step vm test/vm/run.sh bin
+      start vm test/vm/run.sh bin
       ;;
   esac
 done
+await vm
 await e2e
 await mutants
 conclude

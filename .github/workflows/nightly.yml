@@ -17,7 +17,7 @@ jobs:
         - {target: test-all, parts: generated mutants faults containerd standin}
         - {target: test-all, parts: e2e compose upgrade}
         - {target: test-all, parts: release lima package clone vm}
-        - {target: soak, parts: data chaos faults}
+        - {target: soak, parts: data leases chaos faults}
         - {target: soak, parts: e2e}
     runs-on: ubuntu-24.04
     container:
