@@ -22,9 +22,13 @@ package func withDeadline<Value: Sendable>(
 package func withCancellation<Value: Sendable>(
   when reason: @escaping @Sendable () async throws -> any Error, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
+  try await firstToEnd(work, { throw try await reason() })
+}
+
+/// Runs all at once until one returns or throws. Then it cancels the others, and waits for them.
+package func firstToEnd<Value: Sendable>(_ tasks: @Sendable () async throws -> Value...) async throws -> Value {
   try await withThrowingTaskGroup(of: Value.self) { group in
-    group.addTask { try await work() }
-    group.addTask { throw try await reason() }
+    for task in tasks { group.addTask(operation: task) }
     defer { group.cancelAll() }
     guard let first = try await group.next() else { throw CancellationError() }
     return first

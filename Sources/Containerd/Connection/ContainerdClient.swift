@@ -157,19 +157,13 @@ package final class ContainerdClient: Sendable {
     _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
     _ = try await version(timeout: first)
-    return try await withThrowingTaskGroup(of: Result?.self) { group in
-      group.addTask { try await body() }
-      group.addTask {
-        while !Task.isCancelled {
+    return try await withCancellation(
+      when: {
+        while true {
           // A containerd that hangs sends nothing that could be waited for: it has to be asked now and then.
           try await Task.sleep(for: interval)
           _ = try await self.version(timeout: limit)
         }
-        return nil
-      }
-      defer { group.cancelAll() }
-      while let result = try await group.next() { if let result { return result } }
-      throw CancellationError()
-    }
+      }, body)
   }
 }

@@ -1,3 +1,4 @@
+import ClusterModel
 import GRPCCore
 import Logging
 import SwiftProtobuf
@@ -36,12 +37,7 @@ extension Containers {
         throw RPCError(code: .unavailable, message: "containerd ended the stream of events")
       }
       group.addTask {
-        try await withThrowingTaskGroup(of: Void.self) { marking in
-          marking.addTask { for await _ in subscribed {} }
-          marking.addTask { try await publish(mark) }
-          try await marking.next()
-          marking.cancelAll()
-        }
+        try await firstToEnd({ for await _ in subscribed {} }, { try await publish(mark) })
         continuation.yield(try await list())
       }
       while try await group.next() != nil {}

@@ -30,20 +30,17 @@ extension Containers {
 
   /// - Returns: nil when containerd answers before the container has ended, or the shim cannot be asked.
   private func wait(_ id: String, askingUntilContainerdIsBack shim: Shim) async throws -> ExitStatus? {
-    let ended: (code: Int32, at: Timestamp)? = try await withThrowingTaskGroup(of: (code: Int32, at: Timestamp)?.self) { group in
-      group.addTask {
+    let ended: (code: Int32, at: Timestamp)? = try await firstToEnd(
+      {
         do { return try await shim.wait(id) } catch {
           logger.debug("shim.not-asked", metadata: ["container": "\(id)", "error": "\(error)"])
           return nil
         }
-      }
-      group.addTask {
+      },
+      {
         while (try? await client.version()) == nil { try await Task.sleep(for: .milliseconds(100)) }
         return nil
-      }
-      defer { group.cancelAll() }
-      return try await group.next() ?? nil
-    }
+      })
     guard let ended else { return nil }
     return await exitStatus(of: id, code: ended.code, at: ended.at)
   }

@@ -31,14 +31,8 @@ struct HostedSession: Sendable {
 
   /// - Throws: why the session is over, unless the worker ended it.
   func run(_ messages: Messages) async throws {
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      defer { group.cancelAll() }
-      // From the first moment: a worker that waits to be registered knows by this that the manager lives.
-      group.addTask { try await beat() }
-      group.addTask { try await watch() }
-      group.addTask { try await converse(SerialIterator(messages.makeAsyncIterator())) }
-      try await group.next()
-    }
+    // It beats from the first moment: a worker that waits to be registered knows by this that the manager lives.
+    try await firstToEnd(beat, watch, { try await converse(SerialIterator(messages.makeAsyncIterator())) })
   }
 
   private func beat() async throws {
@@ -71,32 +65,29 @@ struct HostedSession: Sendable {
         $0.opened.founder = dispatcher.store.view.cluster?.founder ?? 0
       })
     let (requests, queue) = AsyncStream<(SessionGate.Request, UInt64)>.makeStream()
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      defer { group.cancelAll() }
-      group.addTask {
+    // Only the worker and the dispatcher end by themselves.
+    try await firstToEnd(
+      {
         while let message = try await messages.next() {
           // The gate lets only a few requests wait here.
           if case .request(let request, let number) = try take(message) { queue.yield((request, number)) }
         }
-      }
-      group.addTask {
+      },
+      {
         for try await assignment in assignments {
           for part in try assignment.wire() { try await response.write(.with { $0.assignment = part }) }
         }
-      }
-      group.addTask { for await (request, number) in requests { try await answer(request, number) } }
-      group.addTask {
+      },
+      { for await (request, number) in requests { try await answer(request, number) } },
+      {
         defer { service.workers.disconnect(peer, session: session) }
         for await message in service.workers.connect(peer, session: session) { try await response.write(message) }
-      }
-      group.addTask {
+      },
+      {
         try await service.managers.follow { list in
           try await response.write(.with { $0.managers.managers = list.map(\.wire) })
         }
-      }
-      // The first to end ends all; only the worker and the dispatcher end by themselves.
-      try await group.next()
-    }
+      })
   }
 
   private func take(_ message: Warren_V1_WorkerMessage) throws -> SessionGate.Action {

@@ -40,14 +40,14 @@ struct RoleWatch: Service {
 
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
-      try await withThrowingTaskGroup(of: Void.self) { group in
-        // The usual renewal may be the first to learn of another role.
-        group.addTask { for await renewed in credentials.replacements() where renewed.identity.role != identity.role { doubts.raise() } }
-        group.addTask { try await decide() }
-        defer { group.cancelAll() }
-        // The first never ends by itself.
-        while try await group.next() != nil, verdict == .asBefore {}
-      }
+      try await firstToEnd(
+        decide,
+        {
+          // The usual renewal may be the first to learn of another role.
+          for await renewed in credentials.replacements() where renewed.identity.role != identity.role {
+            doubts.raise()
+          }
+        })
     }
     if verdict == .asBefore { try? await gracefulShutdown() }
     // Also when the daemon is stopped meanwhile: afterwards nobody would know of the containers.

@@ -64,16 +64,13 @@ struct StopOnSignal: Service {
       await request()
       activation.cancel()
       guard !Task.isCancelled else { return }
-      await withTaskGroup(of: Void.self) { group in
-        group.addTask {
+      try? await firstToEnd(
+        {
           if drains { await leave() }
           if let agent, await SystemdUnit.isMachineShuttingDown() { await agent.stopContainersForShutdown() }
-        }
+        },
         // Whoever asks again does not want to wait.
-        group.addTask { await request() }
-        await group.next()
-        group.cancelAll()
-      }
+        { await request() })
     }
   }
 

@@ -119,12 +119,9 @@ package struct NodeDeparture: Sendable {
     defer { for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) } }
     try await client.setAvailability(.drain, of: node)
     do {
-      try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { try await waitForDrain(client, node) }
-        group.addTask { for await _ in signals { throw WarrenError(.cancelled, "node \(node) stays; this was interrupted") } }
-        defer { group.cancelAll() }
-        try await group.next()
-      }
+      try await firstToEnd(
+        { try await waitForDrain(client, node) },
+        { for await _ in signals { throw WarrenError(.cancelled, "node \(node) stays; this was interrupted") } })
     } catch let error as WarrenError where error.code == .deadlineExceeded {
       throw WarrenError(
         .deadlineExceeded,

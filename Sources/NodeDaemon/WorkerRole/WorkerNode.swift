@@ -140,30 +140,22 @@ struct WorkerNode: Service {
   /// Until shut down. Containers live on; a containerd of our own is stopped, and started again with the next start.
   func run() async throws {
     containers.cleanUp()
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await containerd.run() }
-      group.addTask { try await runAgent() }
-      defer { group.cancelAll() }
-      try await group.next()
-    }
+    try await firstToEnd({ try await containerd.run() }, runAgent)
   }
 
   /// Closes the connection before containerd is stopped, so that its shutdown does not race with a reconnection.
   private func runAgent() async throws {
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { await client.run() }
-      group.addTask { try await agent.run() }
-      group.addTask { for await _ in address.changes { await agent.reportEngine() } }
-      group.addTask {
+    try await firstToEnd(
+      { await client.run() },
+      { try await agent.run() },
+      { for await _ in address.changes { await agent.reportEngine() } },
+      {
         for await _ in ownPorts.changes {
           await routing.retryMeshPorts()
           // Peers learn a new mesh port through the managers.
           await agent.reportEngine()
         }
-      }
-      defer { group.cancelAll() }
-      try await group.next()
-    }
+      })
   }
 
   /// What must be well for this node to run containers.

@@ -145,10 +145,10 @@ package actor Agent {
   }
 
   private func work() async throws {
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      let (births, newborn) = AsyncStream<TaskSupervisor>.makeStream()
-      group.addTask { try await self.live(births: newborn) }
-      group.addTask {
+    let (births, newborn) = AsyncStream<TaskSupervisor>.makeStream()
+    try await firstToEnd(
+      { try await self.live(births: newborn) },
+      {
         await withDiscardingTaskGroup { tasks in
           for await supervisor in births {
             tasks.addTask {
@@ -158,35 +158,29 @@ package actor Agent {
           }
           tasks.cancelAll()
         }
-      }
-      try await group.next()
-      group.cancelAll()
-    }
+      })
   }
 
   private func live(births: AsyncStream<TaskSupervisor>.Continuation) async throws {
     defer { births.finish() }
     await reconcilers.take(try await state.load())
     description = await reconcilers.describe(configuration.node.description)
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask {
+    try await firstToEnd(
+      {
         try await self.recover(births)
         await self.recovered(births)
         await self.reportEngine()
         await self.keepClean()
-      }
+      },
       // Before it has recovered, too: with an engine that does not answer it is the session that says so.
-      group.addTask { await self.keepSession(births) }
-      group.addTask { await self.watchEngine() }
-      group.addTask {
+      { await self.keepSession(births) },
+      { await self.watchEngine() },
+      {
         // One child for both, because the reconcilers may have no background work, and a child that ends stops all.
         async let retries: Void = self.state.retryWrites()
         await self.reconcilers.run()
         await retries
-      }
-      try await group.next()
-      group.cancelAll()
-    }
+      })
   }
 
   /// A session that was longer shows that the managers are well.
@@ -239,19 +233,16 @@ package actor Agent {
     sessionSince = now()
     // What an earlier session did not take in, or took in and lost with its manager.
     outbox.sendAllAgain()
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await self.sendReports() }
-      group.addTask {
+    try await firstToEnd(
+      { try await self.sendReports() },
+      {
         for try await assignment in assignments {
           // Dependencies first: they are in the journal before a task that needs them is.
           await self.state.save(assignment)
           await self.reconcilers.take(assignment)
           await self.apply(assignment, births)
         }
-      }
-      defer { group.cancelAll() }
-      try await group.next()
-    }
+      })
   }
 
   /// Tells the manager when something about the node is not as it was told.
