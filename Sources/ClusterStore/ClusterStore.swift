@@ -132,10 +132,4 @@ package final class ClusterStore: Sendable {
     }
     return (view, watch)
   }
-
-  /// Ends every watch; for shutdown.
-  package func finishWatches() {
-    let watches = state.withLockedValue { exchange(&$0.watches, with: []) }
-    for watch in watches { watch.watch?.finish() }
-  }
 }

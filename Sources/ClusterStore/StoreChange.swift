@@ -64,10 +64,4 @@ package struct StoreEvent: Sendable, Equatable {
   /// When the change was decided on.
   package var at: Timestamp
   package var changes: [StoreChange]
-
-  package init(index: LogIndex, at: Timestamp, changes: [StoreChange]) {
-    self.index = index
-    self.at = at
-    self.changes = changes
-  }
 }

@@ -85,11 +85,6 @@ package struct StoreObjectKey: Hashable, Sendable, CustomStringConvertible {
   package var kind: StoreObjectKind
   package var id: String
 
-  package init(kind: StoreObjectKind, id: String) {
-    self.kind = kind
-    self.id = id
-  }
-
   package var description: String { "\(kind) \(id)" }
 }
 
