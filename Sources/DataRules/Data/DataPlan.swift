@@ -141,8 +141,12 @@ extension DataPlan {
     if record.isPath { return try release(path: record, in: &transaction) }
     let ids = DataGraph(transaction.view).services(using: [record]).map(\.id).distinct(by: \.self)
     let findings = try VolumeRecords.release(record, now: now, in: &transaction)
-    let report = DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey)
-    return findings + report.sharing()
+    return findings + sharing(of: ids, in: transaction)
+  }
+
+  /// Warns of what these services begin to write together with any other.
+  package func sharing(of ids: [ServiceID], in transaction: StoreTransaction) -> [Finding] {
+    DataReport(of: ids, orphans: [], from: transaction.base, to: transaction.view, survey: survey).sharing()
   }
 
   private func release(path record: ClusterVolume, in transaction: inout StoreTransaction) throws -> [Finding] {

@@ -240,8 +240,9 @@ struct DataReport {
     let writers =
       others.filter(\.isWritten)
       + undeclared.sorted(on: \.spec.name).flatMap(resolver.unplacedWrites)
-    let earlier =
-      before.filter(\.isWritten) + declared.compactMap(base.service).flatMap(MountResolver(base).unplacedWrites)
+    // A further replica may come to a node that no earlier one could.
+    let steady = declared.compactMap(base.service).filter { $0.spec.mode == view.service($0.id)?.spec.mode }
+    let earlier = before.filter(\.isWritten) + steady.flatMap(MountResolver(base).unplacedWrites)
     return own.flatMap { own in
       let met = writers.filter { other in
         other.record.overlaps(own.record)

@@ -4,10 +4,7 @@ import ManagerCore
 import Orchestration
 
 /// Chooses the nodes of the paths that services mount, and stores that as claims in the paths' records. Pure.
-///
-/// A path is where the service had it; else where its stack has it, or one above or below it; else with the slot's
-/// other data; else on the one node that has content; else on the machine of the deploy, or the best node that fits.
-/// If several nodes have content, the operator chooses (`PathChoice`).
+/// The order of the rules is in docs/design/data.md.
 struct PathPlacement {
   /// Slots of a service that are on one node.
   private struct Claimant {
@@ -40,7 +37,12 @@ struct PathPlacement {
     let claimants = users.filter { !$0.spec.task.writtenPaths.isEmpty }.flatMap(Self.claimants)
     let order = claimants.enumerated().map { (freedom: freedom($1), index: $0) }.sorted { $0 < $1 }
     for (_, index) in order { findings += try claimWrittenPaths(claimants[index], among: services, in: &transaction) }
-    for service in users { findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction) }
+    let stacks = Set(users.compactMap(\.spec.stack))
+    // The other services of a stack may read what these write.
+    let others = stacks.sorted().flatMap(view.services(ofStack:)).filter { !$0.deleting && $0.spec.mode != .global }
+    for service in (users + others).distinct(by: \.id) {
+      findings += try PathReaders(plan: plan).claimPaths(of: service, in: &transaction)
+    }
     return findings.distinct(by: \.self)
   }
 
@@ -101,9 +103,9 @@ struct PathPlacement {
         record.removeUser(name)
         try PathClaims.unpin([name], from: node, in: &transaction)
       } else if !record.hasData, record.origin == nil, survey.state(of: record.path, on: node) == .missing,
-        !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
+        records[record.path].contains(where: \.hasData) || !survey.nodes(thatHaveUsed: record.path, in: view).isEmpty
       {
-        // The restored backup is older than the path's first use.
+        // No task has used this claim, and the path has had data on another node since.
         record.removeUser(name)
       } else if isSpread, record.hasUser(name, slot: 0), service.spec.task.writtenPaths.contains(record.path) {
         record.removeUser(name, slot: 0)
@@ -128,7 +130,7 @@ struct PathPlacement {
       // A global service of that name has had one on each node.
       try requireOne(of: own.compactMap(\.nodeID), path, for: claimant)
       guard let node = try own.first?.nodeID ?? node(of: path, for: claimant, among: services, in: view) else {
-        findings += excludedData(in: path, of: spec, in: transaction)
+        findings += unusedData(in: path, besides: nil, of: claimant, in: transaction)
         continue
       }
       let record = try PathClaims.claim(
@@ -137,20 +139,17 @@ struct PathPlacement {
         other.removeUser(spec.name, slot: 0)
         try transaction.put(other)
       }
-      if own.count != 1 { findings += unusedData(besides: record, of: claimant, in: transaction) }
+      if own.count != 1 { findings += unusedData(in: path, besides: record, of: claimant, in: transaction) }
     }
     return findings
   }
 
-  /// Its data on nodes that it may not use. After a restore, any files there can be its own.
+  /// Its data on nodes that it may not use.
   private func excludedData(in path: String, of spec: ServiceSpec, in transaction: StoreTransaction) -> [Finding] {
     let view = transaction.view
     // The claims that this deploy has dropped are still in the base.
-    var records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(path) }.filter { record in
+    let records = [transaction.base, view].flatMap { PathRecords($0.volumes).overlapping(path) }.filter { record in
       record.hasData && (record.hasUser(spec.name) || record.lastUsers.contains { $0.stack == spec.stack })
-    }
-    if view.cluster?.restoration != nil {
-      records += survey.nodes(where: path, is: .hasContent).prefix(5).map { ClusterVolume(id: "", path: path, on: $0) }
     }
     let excluded = records.filter {
       $0.nodeID.map { !spec.allows($0, in: view) || plan.abandoned.contains($0) } == true
@@ -288,26 +287,27 @@ struct PathPlacement {
     return { claimant.spec.allows($0, in: view) && !taken.contains($0) && !plan.abandoned.contains($0) }
   }
 
-  /// What other nodes have, or may have, in a path that was just placed.
-  private func unusedData(besides record: ClusterVolume, of claimant: Claimant, in transaction: StoreTransaction)
-    -> [Finding]
-  {
+  /// What other nodes have, or may have, in a path that was just placed, or is left to the scheduler.
+  private func unusedData(
+    in path: String, besides record: ClusterVolume?, of claimant: Claimant, in transaction: StoreTransaction
+  ) -> [Finding] {
     let view = transaction.view
     let spec = claimant.spec
-    let findings = excludedData(in: record.path, of: spec, in: transaction)
     let wasRestored = view.cluster?.restoration != nil
     let isAlone = claimant.slot == 0 || claimant.service.dataSlots.count == 1
-    var others: [NodeID] = wasRestored || claimant.slot <= 1 && !record.hasData ? survey.silent.sorted() : []
-    if wasRestored || isAlone && record.bindings == 0 { others += survey.nodes(where: record.path, is: .hasContent) }
+    var others = wasRestored || claimant.slot <= 1 && record?.hasData == false ? survey.silent.sorted() : []
+    if wasRestored || isAlone && record?.bindings == 0 { others += survey.nodes(where: path, is: .hasContent) }
     others.removeAll {
-      $0 == record.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
+      $0 == record?.nodeID || !wasRestored && (!spec.allows($0, in: view) || plan.abandoned.contains($0))
     }
-    return findings
+    return excludedData(in: path, of: spec, in: transaction)
       + others.prefix(5).map { node in
         let state = survey.silent.contains(node) ? "could not be asked for that path" : "has files in that path too"
-        let advice = "if the data is there, run: warren volume release \(record.id)"
-        let text = "\(spec.name) gets \(record.placeText), but node \(node) \(state); \(advice)"
-        return ClusterVolume(id: "", path: record.path, on: node).finding(.dataLeftBehind, text)
+        let user = "\(spec.name).\(claimant.firstSlot)"
+        let start = record.map { "\(spec.name) gets \($0.placeText)" } ?? "\(user) gets \(path) on any node"
+        let command = record.map { "release \($0.id)" } ?? "adopt \(node):\(path) --service \(user)"
+        let text = "\(start), but node \(node) \(state); if the data is there, run: warren volume \(command)"
+        return ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)
       }
   }
 

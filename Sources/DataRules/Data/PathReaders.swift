@@ -15,7 +15,7 @@ struct PathReaders {
     var findings: [Finding] = []
     for path in read.sorted() {
       let sources = sources(of: path, for: spec, in: transaction.view)
-      let nodes = sources.filter { possible?.contains($0) ?? true }
+      let nodes = sources.filter { possible?.contains($0) ?? true && !plan.abandoned.contains($0) }
       // A slot that other data keeps elsewhere cannot follow, and a claim would keep it from starting.
       let isFollowed = possible.map { $0.count <= 1 || Set(nodes) == $0 } ?? true
       let claimed = isFollowed ? nodes : []
@@ -57,7 +57,7 @@ struct PathReaders {
   /// The nodes of its writers; else those with content, unless all have it.
   private func sources(of path: String, for spec: ServiceSpec, in view: StoreView) -> [NodeID] {
     let isUsable = { (node: NodeID) in spec.allows(node, in: view) && !plan.abandoned.contains(node) }
-    let records = PathRecords(view.volumes).overlapping(path).filter { $0.nodeID.map(isUsable) == true }
+    let records = PathRecords(view.volumes).overlapping(path).filter { spec.allows($0.nodeID ?? "", in: view) }
     func writtenNodes(by isWriter: (ServiceSpec, ClusterVolume) -> Bool) -> [NodeID] {
       let written = records.filter { record in
         record.lastUsers.compactMap { view.service(named: $0.service) }.contains {
@@ -71,6 +71,7 @@ struct PathReaders {
     let ofOthers = writtenNodes { _, record in path.isWithin(record.path) }
     if !ofOthers.isEmpty { return ofOthers }
     let own = records.filter { $0.path == path && $0.hasData && $0.hasUser(spec.name) }.compactMap(\.nodeID)
+      .filter(isUsable)
     let filled = plan.survey.nodes(where: path, is: .hasContent).filter(isUsable)
     // A node that has lost the path, or was removed, no longer counts once another has it.
     let kept = own.filter { filled.isEmpty || view.node($0) != nil && plan.survey.state(of: path, on: $0) == nil }

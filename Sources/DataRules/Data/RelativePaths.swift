@@ -96,7 +96,7 @@ package struct RelativePaths {
       // The client has sent its files under another name, because the directory's record still had this one.
       let copy = transaction.view.volumes.first { $0.origin == use.origin && !$0.isPath && $0.hasData }
       if let copy { return (copy, "") }
-      return (try create(for: use, of: spec, in: &transaction, isFresh: true), "")
+      return (try create(for: use, of: spec, in: &transaction, isFresh: record.isPath || use.mount.usesLocal), "")
     }
     if record.isPath, let node = plan.survey.successor(of: record, in: transaction) {
       findings.append(try PathClaims.relocate(record, to: node, now: plan.now, in: &transaction))
@@ -149,13 +149,15 @@ package struct RelativePaths {
     guard subpath.isEmpty else { return false }
     guard record.isPath else {
       let isUnused = !record.hasData && record.bindings == 0 && plan.survey.copy(of: record) == nil
-      return isUnused && plan.localNode != nil && view.volume(record.id)?.meta.version != 0
-        && view.volumeUsers()[record.id] == nil
+      return isUnused && (plan.localNode ?? stray(of: use, in: view)?.node) != nil
+        && view.volume(record.id)?.meta.version != 0 && view.volumeUsers()[record.id] == nil
     }
     if record.nodeID == plan.localNode, record.path == use.source { return false }
     // The checkout has been moved with the data in it, or has been replaced by this one.
     let isMoved = record.nodeID == plan.localNode && plan.survey.state(of: record.path, on: record.nodeID) == .missing
-    return use.mount.usesLocal || isMoved && record.hold == nil
+    // Or a service that this deploy leaves alone has yet to make it.
+    let isAwaited = !record.hasData && !Set(record.lastUsers.map(\.service)).isSubset(of: uses.map(\.spec.name))
+    return use.mount.usesLocal || isMoved && !isAwaited && record.hold == nil
   }
 
   /// The directory stays known as an absolute path, which the plan then reports as left behind.
@@ -192,11 +194,13 @@ package struct RelativePaths {
         record.finding(.dataFound, "node \(stray.node) has had \(use.text) in \(record.path); it is used"))
     } else if !isFresh, stray == nil, let (path, node) = lookup.parentOfRecord(use, in: view) {
       record = directory(path, on: node, in: view)
-    } else if !isFresh, stray == nil, let other = unrecordedDirectory(of: use, in: view) {
+    } else if !isFresh, stray == nil, let other = unrecordedData(of: use, in: view) {
+      let place = other.copy.path.isEmpty ? "in volume \(other.copy.name)" : other.copy.path
+      let way = other.copy.path.isEmpty ? "run 'warren volume adopt \(other.copy.dataID)'" : "deploy from there"
       throw WarrenError(
         .failedPrecondition,
-        "\(use.text) may be \(other.copy.path) on node \(other.node), which was used after the restored backup; "
-          + "nothing was changed; deploy from there, or leave that behind with --use-local \(use.origin.path)")
+        "\(use.text) may be \(place) on node \(other.node), which was used after the restored backup; "
+          + "nothing was changed; \(way), or leave that behind with --use-local \(use.origin.path)")
     } else if stray == nil, inner.isEmpty, let node = plan.localNode, canRun(spec, on: node, in: view) {
       record = directory(use.source, on: node, in: view)
       record.hasData = record.hasData || use.mount.hasContent
@@ -229,10 +233,16 @@ package struct RelativePaths {
     plan.survey.strays(in: view) { $0.name == use.origin.name }.first
   }
 
-  /// A node notes a path inside a relative one by its absolute name only.
-  private func unrecordedDirectory(of use: Use, in view: StoreView) -> DataSurvey.Found? {
-    guard view.cluster?.restoration != nil, !use.mount.usesLocal, use.origin.path.hasPrefix("./") else { return nil }
-    let strays = plan.survey.strays(in: view) { $0.name == $0.path && $0.path.hasSuffix(use.origin.path.dropFirst()) }
+  /// A node notes a path inside a relative one by its absolute name only, and one inside a copy not at all.
+  private func unrecordedData(of use: Use, in view: StoreView) -> DataSurvey.Found? {
+    let path = use.origin.path
+    guard view.cluster?.restoration != nil, !use.mount.usesLocal, path.hasPrefix("./") else { return nil }
+    let outer = path.indices.filter { path[$0] == "/" }.map {
+      ClusterVolume.Origin(project: use.origin.project, path: String(path[..<$0])).name
+    }
+    let strays = plan.survey.strays(in: view) {
+      $0.path.isEmpty ? outer.contains($0.name) : $0.name == $0.path && $0.path.hasSuffix(path.dropFirst())
+    }
     return strays.contains { $0.node == plan.localNode && $0.copy.path == use.source } ? nil : strays.first
   }
 

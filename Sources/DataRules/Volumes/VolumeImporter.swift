@@ -42,11 +42,12 @@ package struct VolumeImporter: Sendable {
     try await upload(context)
   }
 
-  private func plan(_ name: String, _ survey: DataSurvey, in view: StoreView) throws -> (ClusterVolume, NodeID) {
+  func plan(_ name: String, _ survey: DataSurvey, in view: StoreView) throws -> (ClusterVolume, NodeID) {
     let existing = try view.volumeIfAny(name)
     let volume = existing ?? ClusterVolume(id: .random(), name: name)
     if existing == nil { try volume.validate() }
     try volume.requireOwnData(toBe: "imported into")
+    try VolumeRecords.requireNoStackDeletion(of: volume, in: view)
     if !replaces { try survey.requireNoData(of: volume, in: view) }
     let node = try node(for: volume, in: view)
     if stripComponents > 0, view.featureLevel(of: node) < .dataRecords {
@@ -56,11 +57,12 @@ package struct VolumeImporter: Sendable {
   }
 
   private func node(for volume: ClusterVolume, in view: StoreView) throws -> NodeID {
-    if let own = volume.nodeID {
+    if let own = volume.nodeID ?? VolumeUsage.homes(ofUsersOf: volume.name, in: view).first {
       if requestedNode.isEmpty || requestedNode == own.rawValue { return own }
+      let subject = volume.nodeID == nil ? "other data of the users of " : ""
       throw WarrenError(
         .failedPrecondition,
-        "volume \(volume.name) is on node \(own); leave --node out, or move or release the volume first")
+        "\(subject)volume \(volume.name) is on node \(own); leave --node out, or move or release the volume first")
     }
     if !requestedNode.isEmpty { return try view.findNode(requestedNode).idForVolumes() }
     if let node = view.emptiestNode(where: { $0.obstacleToVolumes == nil }) { return node }

@@ -111,12 +111,11 @@ package enum VolumeUsage {
     }
     let resolver = MountResolver(view)
     let common = view.commonVolume(of: service)
-    var first: NodeID?
+    let others = common.map { view.volume(named: $0)?.nodeID == nil ? homes(ofUsersOf: $0, in: view) : [] } ?? []
     for slot in 1...replicas {
       var home = resolver.home(of: service, slot: slot)
-      first = first ?? home.node
-      if let common, let first, case .node(let node, let reason) = home, node != first {
-        home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(first)")
+      if let common, case .node(let node, let reason) = home, let other = others.first(where: { $0 != node }) {
+        home = .conflict("\(reason), but it shares volume \(common) with a replica on node \(other)")
       }
       guard case .conflict(let reason) = home else { continue }
       throw WarrenError(
@@ -124,6 +123,16 @@ package enum VolumeUsage {
         "\(service.spec.name).\(slot) could run nowhere: \(reason); nothing was changed; "
           + "bring them together with 'warren volume move', or give one up with 'warren volume release'")
     }
+  }
+
+  /// The nodes on which their other data keeps the slots that mount the volume of this name.
+  static func homes(ofUsersOf name: String, in view: StoreView) -> [NodeID] {
+    let resolver = MountResolver(view)
+    let homes = view.services.filter { !$0.deleting }.flatMap { service in
+      service.dataSlots.filter { service.volumeNames(ofSlot: $0).contains(name.lowercased()) }
+        .compactMap { resolver.home(of: service, slot: $0).node }
+    }
+    return Set(homes).sorted()
   }
 
   /// For people: the users that cannot have this volume, because it is not where their other data is.

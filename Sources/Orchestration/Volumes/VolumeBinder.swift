@@ -329,13 +329,13 @@ package struct VolumeBinder {
     return volumes[own.lowercased()] == nil && [nil, node.id].contains(volumes[name.lowercased()]?.nodeID) ? name : own
   }
 
-  /// Of the task's slot, the current ones first.
+  /// Of the task's slot: the current ones first, and of them those that were used last.
   private func anonymousVolumes(of task: ClusterTask) -> [ClusterVolume] {
     let own = (anonymous[task.serviceName.lowercased()] ?? []).filter {
       $0.owner?.slot == task.slot && (task.slot > 0 || $0.nodeID == task.nodeID)
     }
     let rank = { (volume: ClusterVolume) in volume.owner?.isCurrent == true ? 0 : 1 }
-    return own.sorted { (rank($0), $0.name) < (rank($1), $1.name) }
+    return own.sorted { (rank($0), $1.usedAt ?? .epoch, $0.name) < (rank($1), $0.usedAt ?? .epoch, $1.name) }
   }
 
   /// A restore replaces all that is in a directory, so it also holds the mounts above and below it.

@@ -136,6 +136,10 @@ package struct Deploy: Sendable {
     let before = transaction.view
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
+    // The services of a stored deploy need not be from one file, since it includes those that were not pruned.
+    for id in outcome.services where restores != nil {
+      outcome.findings += plan.sharing(of: [id], in: transaction).filter { !outcome.findings.contains($0) }
+    }
     if isFromOldClient, transaction.view.supports(.dataRecords) {
       for service in services { try DataAdoption.markRelativePaths(of: service.spec, in: &transaction) }
     }

@@ -82,6 +82,7 @@ extension DataCluster {
         store(item.record, as: location.dataID, on: target)
       }
     }
+    for item in plan.items { judge.noteRestore(of: item.record) }
     judge.stranded += plan.warnings.filter { $0.kind == .dataMissing }
     try finish(id, replacing: plan.items.map(\.record), warnings: plan.warnings)
   }

@@ -121,9 +121,10 @@ extension DataCluster {
   func importVolume(_ name: String, on number: Int, replaces: Bool = false, now isFinal: Bool = false) throws {
     let existing = view.volume(named: name)
     var volume = existing ?? ClusterVolume(id: newID(), name: name)
-    try volume.requireOwnData(toBe: "imported into")
-    if !replaces { try ask([]).requireNoData(of: volume, in: view) }
-    guard let target = reach(volume.nodeID ?? machine(number).id) else { throw Self.unreachable }
+    var importer = VolumeImporter { _ in }
+    importer.replaces = replaces
+    if volume.nodeID == nil { importer.requestedNode = machine(number).id.rawValue }
+    guard let target = reach(try importer.plan(name, ask([]), in: view).1) else { throw Self.unreachable }
     if existing == nil {
       volume.usedAt = now
       volume.nodeID = target.id

@@ -49,12 +49,9 @@ extension DataJudge {
     for finding in findings where [.dataShared, .dataMissing].contains(finding.kind) {
       let users = change.after.services.filter { $0.spec.mounts(finding, readOnly: finding.kind == .dataMissing) }
       let names = users.map(\.spec.name)
-      for name in names where change.services.contains(name) {
-        if finding.kind == .dataShared {
-          sharers.formUnion(names.map { [name, $0] })
-        } else {
-          warnedReaders.insert(name)
-        }
+      if finding.kind == .dataMissing { warnedReaders.formUnion(names) }
+      for name in names where change.services.contains(name) && finding.kind == .dataShared {
+        sharers.formUnion(names.map { [name, $0] })
       }
     }
     // A path that is made again is there for all services that mount it.
@@ -160,6 +157,9 @@ extension DataJudge {
     place.directory == DataMount.device
       || kept.contains { other in
         let isSame = self.place(of: other).map { $0.machine === place.machine && $0.directory == place.directory }
+        // A copy that was mounted into the one above it has been known by the name of its volume.
+        let copy = ClusterVolume.Origin(project: String(other.project), path: other.text).name
+        if other.kind == .relative, name == .volume(copy) { return true }
         return isSame == true || name.isPath && other.kind == name.kind && other.text.overlaps(path: name.text)
       }
   }

@@ -145,6 +145,15 @@ extension DataJudge {
     }
   }
 
+  /// The operator has restored a volume. That also replaces data of its name which the restored store does not know.
+  func noteRestore(of record: ClusterVolume) {
+    for name in account.entries.keys {
+      guard let copy = place(of: name)?.copy, copy.dataID != record.dataID else { continue }
+      let isSameMount = record.owner.map { copy.owner?.isSameMount(as: $0) == true } ?? false
+      if copy.name == record.name || isSameMount { release(name, ifSaidIn: restoreFindings) }
+    }
+  }
+
   // MARK: Machines and backups
 
   func noteOutage(of machine: ModelMachine) {
@@ -167,6 +176,7 @@ extension DataJudge {
   /// A name keeps its newest data, as far as the nodes that answer can tell which that is.
   func noteRestore(to backup: DataAccount, _ findings: [Finding]) {
     hasRestored = true
+    restoreFindings = findings
     account.ownVolumes.merge(backup.ownVolumes) { $0.union($1) }
     let entries = account.entries
     for (name, entry) in entries {

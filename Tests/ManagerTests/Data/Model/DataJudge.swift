@@ -46,6 +46,8 @@ final class DataJudge {
   /// The stacks that have been rolled back, whole or in part.
   var rolledBack: Set<Substring> = []
   var hasRestored = false
+  /// What the last restore of the store has said.
+  var restoreFindings: [Finding] = []
   /// The operator has undeleted or adopted a volume.
   var hasReturnedData = false
   /// How often a task has had to find the data of an earlier one.
