@@ -9,7 +9,7 @@ package enum TemporaryPorts {
   /// Ports are handed out in turn, because a test may leave its port closed for a while and then listen on it.
   private static let cursor = Mutex(Int.random(in: range))
 
-  /// A port that nobody listens on now, and that no other test of this process has.
+  /// An unused port, which no other test of this process has been given.
   package static func next() -> Int {
     for _ in range {
       let port = cursor.withLock { cursor in
