@@ -18,6 +18,7 @@ package enum TemporaryPorts {
       }
       if isFree(port) { return port }
     }
+    // Property initialisers call this, and cannot throw. Without any port no test of a server could run.
     fatalError("no loopback port in \(range) can be bound: \(Errno(rawValue: errno))")
   }
 
