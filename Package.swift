@@ -267,7 +267,7 @@ let package = Package(
       [
         "CLinux", "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "Containerd", "DockerAPI",
         "HostNetwork", "Listeners", "ManagerAPI", "Observability", "OCI", "Raft", "RaftStorage", "RaftTransport",
-        "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader",
+        "ManagerCore", "Ingress", "Protection", "NodeMembership", "Conditions", "Dispatching", "Leader", "DataRules",
         "ChildProcess", "ProgramSupport", "Restic", "Sockets", "VolumeStorage", "WarrenAPI", "WarrenProto", "Worker",
         .coreMetrics, .crypto, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioPosix, .protobuf,
         .asyncHTTPClient, .nioHTTP1, .nioSSL,

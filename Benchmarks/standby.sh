@@ -2,6 +2,7 @@
 # standby.sh WARREN [MIB [SECONDS [PART...]]]: three managers with default settings, and MIB of data (default: 1024).
 #   move      how long "volume move" stops a service that appends to a log, beside "tar | tar" of its volume
 #   rate      pgbench for SECONDS (default: 180) with a standby, beside the same without one before and after
+#   freeze    how long a copy freezes a writer of 100,000 files, of which one changes
 #   failover  the time from a power cut until PostgreSQL answers on another node
 # All hosts share this machine's cores and disk. Needs root, rsync and mmdebstrap.
 set -euo pipefail
@@ -78,6 +79,18 @@ measure_rate() {
     "× $(ratio $((2 * with)) $((before + after)))"
 }
 
+measure_freeze() {
+  quietly api service create many --image postgres:debian --mount tree:/data --constraint 'node.id!=h1' \
+    -- /bin/sh -c 'trap exit INT TERM; while :; do date >>/data/times; sleep 0.2; done'
+  on "$(node_of many)" sh -c "cd $(data_of tree) && for n in \$(seq 100); do
+    mkdir \$n && seq 1000 | split -l 1 -a 3 - \$n/; done"
+  quietly api volume update tree --standby --every 10s
+  for _ in 1 2 3 4; do quietly eventually 600 copied_since tree "$(now_ms)"; done
+  grep copy.frozen "$FLEET/log/$(node_of many).log" | grep tree | tail -n 3
+  quietly api volume update tree --no-standby
+  quietly api service delete many
+}
+
 measure_failover() {
   local from to began
   start_database
@@ -99,4 +112,4 @@ measure_failover() {
 
 fleet_up h1 h2 h3
 quietly three_managers
-for part in ${parts:-move rate failover}; do "measure_$part"; done
+for part in ${parts:-move rate freeze failover}; do "measure_$part"; done

@@ -19,6 +19,7 @@
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/stat.h>
@@ -67,6 +68,12 @@ int clinux_sync_file_system(const char *folder) {
   int failure = syncfs(file) == 0 ? 0 : errno;
   close(file);
   return failure;
+}
+
+void clinux_make_thread_idle(void) {
+  // On Linux both act on the thread alone. IOPRIO_WHO_PROCESS is 1 and IOPRIO_CLASS_IDLE is 3; see ioprio_set(2).
+  setpriority(PRIO_PROCESS, 0, 19);
+  syscall(SYS_ioprio_set, 1, 0, 3 << 13);
 }
 
 int64_t clinux_realtime(void) {

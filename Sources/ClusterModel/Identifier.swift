@@ -19,6 +19,8 @@ package struct Identifier<Entity>: Hashable, Comparable, Sendable, CustomStringC
     return Self(String(characters))
   }
 
+  package static var randomLength: Int { 20 }
+
   package static func random() -> Self {
     var generator = SystemRandomNumberGenerator()
     return random(using: &generator)

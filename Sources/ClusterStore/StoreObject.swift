@@ -157,6 +157,7 @@ extension ClusterVolume: StoreObject {
   package static let storeCases = StoreCases(kind: .volume, change: StoreChange.volume) { .volume($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.volumes }
   package var requiredFeatureLevel: FeatureLevel {
+    if standby?.bandwidth != nil || declaredStandby?.bandwidth != nil { return .verification }
     if standby != nil || declaredStandby != nil || superseded != nil { return .availability }
     if backup != nil || inheritedBackup != nil { return .safeguards }
     return isPath || origin != nil || disposal != nil || !options.sealed.isEmpty ? .dataRecords : .volumes

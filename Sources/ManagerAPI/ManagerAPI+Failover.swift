@@ -50,6 +50,8 @@ extension ManagerAPI {
     let failover = try plan.request(with: reading)
     response.failover = failover.wire
     response.fenced = reading?.isFenced(in: group) == true
+    response.warnings = plan.warnings(about: reading, in: view)
+    if view.isReady(group.primary), let fault = group.fault { response.primaryFault = fault.text }
     if let time = failover.dataTime { response.age = (store.now() - time).wire }
   }
 }

@@ -1,5 +1,6 @@
 package import ClusterModel
 import ClusterStore
+import Conditions
 import DataRules
 package import GRPCCore
 import ManagerCore
@@ -33,6 +34,22 @@ extension ManagerAPI {
     return try .with {
       $0.volume = try answer(id)
       $0.findings = findings.map(\.wire)
+    }
+  }
+
+  package func verifyVolume(
+    request: Warren_V1_VerifyVolumeRequest, response: RPCWriter<Warren_V1_VerifyVolumeProgress>, context: ServerContext
+  ) async throws {
+    let view = try await currentView()
+    let group = try view.findStandbyGroup(of: try view.findVolume(request.id))
+    let verifier = try StandbyVerifier(group, in: view, nodes: copier, monitor: conditionReader.replicas)
+    try await context.whileConnected {
+      var progress = Warren_V1_VerifyVolumeProgress()
+      progress.volumes = view.volumes(of: group).map(\.name).sorted()
+      progress.standbyNodeID = group.standbyNode?.rawValue ?? ""
+      try await response.write(progress)
+      progress.verification = try await verifier.run { _, _ in }.wire
+      try await response.write(progress)
     }
   }
 

@@ -68,6 +68,7 @@ struct RPCPolicy: Sendable {
     "StartVolumeMove": RPCPolicy(.admins),
     "StartDrain": RPCPolicy(.admins),
     "StartFailover": RPCPolicy(.admins, .forwardedToLeader),
+    "VerifyVolume": RPCPolicy(.admins, .forwardedToLeader),
     // The leader is the manager that has to reach the repository.
     "StartRestore": RPCPolicy(.admins, .forwardedToLeader),
     "CancelOperation": RPCPolicy(.admins),

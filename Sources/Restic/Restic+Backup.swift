@@ -77,7 +77,8 @@ extension Restic {
 
   /// - Parameter name: in the working directory. A backup of `.` would lose the owner and attributes of the top.
   func backupArguments(_ name: String, as snapshot: BackupSnapshot) -> [String] {
-    let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=.warren-restore-*"]
+    let staging = ".warren-restore-" + String(repeating: "?", count: VolumeID.randomLength)
+    let options = ["--host=\(snapshot.name)", "--time=\(snapshot.time.resticText)", "--exclude=\(staging)"]
     return ["backup", "--json"] + options + snapshot.tags.map { "--tag=\($0)" } + ["--", name]
   }
 

@@ -11,7 +11,7 @@ import Foundation
 ///     ID.trash/       `ID/` in the trash, where the file `age` counts its seconds there
 ///     ID.deleted/     being deleted
 ///     ID.copy/        a point-in-time copy, and ID.dump/ a dump; see `CopyStore`
-///     GROUP.replica/  a standby of other nodes' volumes, and GROUP.sent; see `ReplicaStore`
+///     GROUP.replica/  a standby of other nodes' volumes, GROUP.sent and GROUP.verified; see `ReplicaStore`
 ///     ID.filling      its copy of an image's files is not complete
 ///
 /// `ID/` appears and disappears by one rename. 0.2.0 ignores the names that it does not know.

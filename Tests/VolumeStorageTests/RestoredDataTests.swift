@@ -5,6 +5,8 @@ import Testing
 @testable import VolumeStorage
 
 @Suite struct RestoredDataTests {
+  private static let id = VolumeID.random().rawValue
+
   private let scratch: Scratch
   private var data: RestoredData { RestoredData(directories: scratch.directories) }
 
@@ -13,7 +15,7 @@ import Testing
   private func fetch(path: String?, top: String = "data") -> SnapshotFetch {
     var snapshot = BackupSnapshot(name: "db", kind: .copy, cluster: "c1", time: .epoch)
     snapshot.top = top
-    var volume = VolumeCopy(dataID: "r1", name: "db")
+    var volume = VolumeCopy(dataID: Self.id, name: "db")
     volume.path = path.map { "\(scratch.base)/\($0)" } ?? ""
     return SnapshotFetch(snapshot, from: BackupAccess(repository: "/backup", password: "x"), into: volume)
   }
@@ -26,7 +28,7 @@ import Testing
   }
 
   @discardableResult private func step(_ step: PathSwitchStep) async throws -> String {
-    try await data.switchPath("r1", step, now: .epoch)
+    try await data.switchPath(Self.id, step, now: .epoch)
   }
 
   private func makePath(isMountPoint: Bool) async throws {
@@ -47,10 +49,10 @@ import Testing
     try await stage()
     #expect(try await content() == "0:755 a:old b:old")
     try await step(.install)
-    #expect(try await step(.finish).contains("volume undelete r1"))
+    #expect(try await step(.finish).contains("volume undelete \(Self.id)"))
     try await step(.undo)
     #expect(try await content() == "70:750 a:new c:new")
-    let kept = "volumes/r1.trash/data"
+    let kept = "volumes/\(Self.id).trash/data"
     #expect(try await scratch.shell("cat \(kept)/a \(kept)/b; ls -A srv") == "old\nold\ndb\n")
   }
 
@@ -67,7 +69,7 @@ import Testing
       try await step(.install)
     } else {
       let moves = steps.prefix(renames).map { "; mv \($0)" }.joined()
-      try await scratch.shell("cd srv\(isMountPoint ? "/db" : "")/.warren-restore-r1\(moves)")
+      try await scratch.shell("cd srv\(isMountPoint ? "/db" : "")/.warren-restore-\(Self.id)\(moves)")
     }
     try await step(.undo)
     #expect(try await content() == "0:755 a:old b:old")
@@ -81,8 +83,8 @@ import Testing
     try await scratch.shell("head -c 900000 /dev/urandom >srv/db/large")
     try await stage()
     try await step(.install)
-    #expect(try await step(.finish).contains("srv/.warren-restore-r1/old/db"))
-    #expect(try await scratch.shell("ls srv/.warren-restore-r1/old/db; ls volumes") == "a\nb\nlarge\n")
+    #expect(try await step(.finish).contains("srv/.warren-restore-\(Self.id)/old/db"))
+    #expect(try await scratch.shell("ls srv/.warren-restore-\(Self.id)/old/db; ls volumes") == "a\nb\nlarge\n")
   }
 
   @Test func aPathMayBeAFileBehindALink() async throws {
@@ -90,7 +92,7 @@ import Testing
     try await stage("echo new >data")
     try await step(.install)
     try await step(.finish)
-    #expect(try await scratch.shell("test -L srv/db; cat real volumes/r1.trash/data/real") == "new\nold\n")
+    #expect(try await scratch.shell("test -L srv/db; cat real volumes/\(Self.id).trash/data/real") == "new\nold\n")
   }
 
   @Test func nothingIsFetchedWhereAContainerWrites() async throws {

@@ -17,10 +17,10 @@ fcntl.ioctl(disk, 0x8004587D, struct.pack("I", 2))' $volumes &&
     fleet_power_off "$1" && eventually 60 is_detached "$1" && fleet_boot "$1" && mount_disk "$1"
 }
 
-# replicas_up ext4|xfs
+# replicas_up ext4|xfs [FURTHER-HOST...]
 replicas_up() {
   local host
-  fleet_up h1 h2 h3
+  fleet_up h1 h2 h3 "${@:2}"
   starts h1 cluster init --node-id h1 --manager-only || return 1
   for host in h2 h3; do
     truncate -s 320M "$FLEET/$host.img" && "mkfs.$1" -q "$FLEET/$host.img" && mount_disk $host &&

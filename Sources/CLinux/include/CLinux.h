@@ -83,3 +83,6 @@ int clinux_take_descriptor(int pid, int descriptor);
 /// An O_PATH descriptor for the root of a process's mount namespace. Unlike /proc/PID/root, chroot(2) does not move it.
 /// Minus errno on failure.
 int clinux_open_namespace_root(int pid);
+
+/// Gives the calling thread, for good, the lowest priority for the processor and the idle class for disks.
+void clinux_make_thread_idle(void);

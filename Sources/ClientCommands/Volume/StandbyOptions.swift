@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -19,12 +20,18 @@ struct StandbyOptions: ParsableArguments {
   var maxLoss: Duration?
   @Option(durationHelp: "How long a copy may freeze the writers (default: 5s).")
   var maxFreeze: Duration?
+  @Option(
+    help: ArgumentHelp(
+      "The most that copies send per second, such as 2MiB (default, or 0: no limit).", valueName: "size"),
+    transform: ByteSize.parse)
+  var bandwidth: Int64?
   @Flag(help: "End the standby. Its copy goes to the trash.") var noStandby = false
   @Flag(help: "With --no-standby: also while the volume's node is down.") var force = false
 
   /// Any of its settings implies `--standby`.
   var isWanted: Bool {
-    standby || standbyNode != nil || failover != nil || [every, maxLoss, maxFreeze].contains { $0 != nil }
+    standby || standbyNode != nil || failover != nil || bandwidth != nil
+      || [every, maxLoss, maxFreeze].contains { $0 != nil }
   }
 
   func validate() throws {
@@ -42,6 +49,7 @@ struct StandbyOptions: ParsableArguments {
       if let failover { $0.failover = failover == .auto ? .auto : .manual }
       if let maxLoss { $0.maxLoss = maxLoss.wire }
       if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
+      if let bandwidth { $0.bandwidth = bandwidth }
     }
   }
 }

@@ -1,4 +1,6 @@
 import ClusterModel
+import CommandKit
+import SwiftProtobuf
 import WarrenAPI
 import WarrenProto
 
@@ -6,6 +8,24 @@ extension Warren_V1_StandbyStatus {
   /// `n2:12s`, or the state in place of an age. One word, for a table.
   var cell: String {
     [nodeID, hasAge ? DurationText.format(Duration(wire: age)) : state].filter { !$0.isEmpty }.joined(separator: ":")
+  }
+
+  /// The age of the last full comparison that found no difference. One word, for a table.
+  var verifiedCell: String {
+    if state.isEmpty { return "" }
+    if verification.differenceCount > 0 { return "differed" }
+    return verification.hasVerifiedAt ? TimeText.age(of: verification.verifiedAt) : "never"
+  }
+
+  private var verifiedText: String {
+    let result = ReplicaVerification(wire: verification)
+    let last = result.verifiedAt == nil ? "never" : TimeText.wholeSeconds(verification.verifiedAt)
+    return result.differenceCount == 0 ? last : "\(last); since then it has differed in \(result.differenceList)"
+  }
+
+  private var roomText: String {
+    let size = "\(ByteCount.text(sizeBytes)) of data, \(ByteCount.text(sizeBytes &* 2)) on ext4; "
+    return (sizeBytes > 0 ? size : "") + StandbyPolicy.roomNote
   }
 
   /// Nil when all is well.
@@ -20,9 +40,11 @@ extension Warren_V1_StandbyStatus {
     let place = nodeID.isEmpty ? "on no node yet" : "on \(nodeID)"
     let maxLoss = DurationText.format(Duration(wire: policy.maxLoss))
     let mode = policy.failover == .auto ? "auto, if the standby is younger than \(maxLoss)" : "manual"
+    let limit = policy.bandwidth > 0 ? ", at up to \(ByteCount.text(policy.bandwidth))/s" : ""
     let lines = [
-      ("Standby", "\(place), copied every \(DurationText.format(Duration(wire: policy.interval)))"),
+      ("Standby", "\(place), copied every \(DurationText.format(Duration(wire: policy.interval)))\(limit)"),
       ("Standby age", hasAge ? DurationText.format(Duration(wire: age)) : "no copy yet"),
+      ("Verified", verifiedText), ("Room", roomText),
       ("Failover", "\(mode); \(StandbyPolicy.lossWarning)"),
     ]
     return lines + (volumes.count > 1 ? [("Copied together", volumes.joined(separator: ", "))] : [])

@@ -10,6 +10,6 @@ struct VolumeCommand: AsyncParsableCommand {
     subcommands: [
       VolumeCreate.self, VolumeList.self, VolumeInspect.self, VolumeDelete.self, VolumeUndelete.self, VolumePrune.self,
       VolumeExport.self, VolumeImport.self, VolumeMove.self, VolumeRelease.self, VolumeAdopt.self,
-      VolumeUpdate.self, VolumeFailover.self,
+      VolumeUpdate.self, VolumeFailover.self, VolumeVerify.self,
     ])
 }

@@ -11,7 +11,8 @@ struct VolumeFailover: AsyncParsableCommand {
     discussion: example(
       "warren volume failover pgdata", "warren volume failover pgdata --dry-run",
       note: "While the volume's node is up, this is a switchover: the services stop for a last copy, and nothing is "
-        + "lost. While it is down, writes since the last copy are lost; the command says since when, and asks. "
+        + "lost. While it is down or cannot serve the data, writes since the last copy are lost; the command says "
+        + "since when, and asks. "
         + "The managers finish the failover without this command. Ctrl-C and --timeout cancel it."))
 
   @Argument(help: "Name or id, or a relative path.", completion: .volumeNames) var name: String
@@ -54,11 +55,12 @@ struct VolumeFailover: AsyncParsableCommand {
     let time = TimeText.wholeSeconds(plan.failover.dataTime)
     let age = DurationText.format(Duration(wire: plan.age))
     var lines = [
-      "Failover of \(route), because \(plan.fromNodeID) is down.",
+      "Failover of \(route), because \(plan.fromNodeID) \(plan.primaryFault.isEmpty ? "is down" : plan.primaryFault).",
       "The standby is of \(time), \(age) ago. Writes since then will be lost.",
     ]
     lines += plan.failover.emptyVolumes.map { "Volume \($0) has not been copied yet, and will start empty." }
-    if plan.fenced { return lines }
+    lines += plan.warnings
+    if plan.fenced || !plan.primaryFault.isEmpty { return lines }
     return lines + ["If \(plan.fromNodeID) is only cut off, it still serves the clients that reach it; turn it off."]
   }
 }

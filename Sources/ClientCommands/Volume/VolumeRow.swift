@@ -5,7 +5,7 @@ import WarrenAPI
 import WarrenProto
 
 struct VolumeRow: ListDisplayable {
-  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "BACKUP", "STANDBY", "NOTE"]
+  static let header = ["NAME", "NODE", "SERVICES", "SIZE", "ID", "AGE", "BACKUP", "STANDBY", "VERIFIED", "NOTE"]
   static let emptyText = "No volumes found"
 
   let volume: Warren_V1_Volume
@@ -18,7 +18,7 @@ struct VolumeRow: ListDisplayable {
     let age = volume.unknown ? "" : TimeText.age(of: volume.meta.createdAt)
     let backup = TimeText.age(of: volume.lastBackupAt)
     let cells = [volume.name, volume.nodeID, services, size, volume.id, age, backup, volume.standbyStatus.cell]
-    return cells.map(\.orDash) + [note]
+    return (cells + [volume.standbyStatus.verifiedCell]).map(\.orDash) + [note]
   }
 
   var note: String {

@@ -46,10 +46,18 @@ struct VolumeUpdate: AsyncParsableCommand {
     }
     let response = try await options.withClient { client in
       // An older leader would ignore the standby, and report success.
-      if standby.isWanted { try await client.require(.availability, options.callOptions) }
-      return try await client.call(needing: .safeguards) {
+      let level: FeatureLevel = standby.bandwidth == nil ? .availability : .verification
+      if standby.isWanted { try await client.require(level, options.callOptions) }
+      var response = try await client.call(needing: .safeguards) {
         try await $0.updateVolume(request, options: options.callOptions)
       }
+      // Before the first copy, only the data itself tells the room that it needs.
+      let status = response.volume.standbyStatus
+      for name in standby.isWanted && status.sizeBytes == 0 ? status.volumes : [] {
+        response.volume.standbyStatus.sizeBytes &+=
+          (try? await client.volume(name, options.callOptions))?.sizeBytes ?? 0
+      }
+      return response
     }
     for finding in try [Finding](wire: response.findings) { finding.printNote() }
     let volume = response.volume

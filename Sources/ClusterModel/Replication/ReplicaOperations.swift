@@ -24,6 +24,8 @@ package struct ReplicaSync: Hashable, Sendable {
   /// Waits until no container writes to the data, so the replica is exact. Otherwise the sync only shortens a final
   /// one, and what it sends may not be fit for promotion.
   package var isFinal: Bool
+  /// Compares all files, and repairs those that differ. The primary's `ReplicaStatus` then names them.
+  package var verifies = false
 
   package init(group: String, generation: UInt64, isFinal: Bool) {
     self.group = group

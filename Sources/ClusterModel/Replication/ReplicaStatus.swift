@@ -19,6 +19,12 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var progress: Progress?
   /// From the primary: for how long the last copy froze the writers.
   package var frozenFor = Duration.zero
+  /// From the primary: the problem is a lack of disk space, on either node.
+  package var isOutOfRoom = false
+  /// From the primary.
+  package var verification = ReplicaVerification()
+  /// From the primary: the data whose file system is read-only or has shut down.
+  package var unwritableDataIDs: Set<String> = []
 
   package init(group: String) { self.group = group }
 }

@@ -41,6 +41,14 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   package var lastFailover: Failover?
   /// Set if it exists only to carry the data of this move.
   package var move: ClusterOperation.ID?
+  /// The node that had the standby before. It keeps its copy until `standbyNode` has a whole one.
+  package var formerStandby: NodeID?
+  /// The data ids before the primary changed. A node that still has that data starts its replica from it.
+  package var formerMembers: [VolumeID: String] = [:]
+  /// The first generation after the writers were healthy; nil until then. An earlier copy may show a database that is
+  /// only half created, on which it never starts.
+  package var readyGeneration: UInt64? = 0
+  package var fault: PrimaryFault?
   package var unknown = UnknownFields()
 
   package init(id: Identifier<StandbyGroup>, primary: NodeID) {
@@ -49,6 +57,14 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   }
 
   package var volumeIDs: [VolumeID] { members.keys.sorted() }
+
+  /// Whether the copy has all of the group's present data.
+  package func isWhole(_ replica: Replica) -> Bool {
+    replica.epoch == epoch && replica.dataIDs.isSuperset(of: members.values)
+  }
+
+  /// Whether the copy is from after the writers were first healthy.
+  package func isReady(_ replica: Replica) -> Bool { readyGeneration.map { replica.generation >= $0 } ?? false }
 }
 
 package typealias StandbyGroupID = Identifier<StandbyGroup>

@@ -12,11 +12,14 @@ package struct StandbyPolicy: Hashable, Sendable {
   /// An older standby is not promoted unattended.
   package var maxLoss = Duration.seconds(15 * 60)
   package var maxFreeze = Duration.seconds(5)
+  /// In bytes per second; nil for no limit.
+  package var bandwidth: Int64?
 
   package init() {}
 
   /// Shown wherever a standby is offered.
   package static let lossWarning = "after a failover, writes since the last copy are lost"
+  package static let roomNote = "each of its two nodes needs room for twice the data, or once on XFS or btrfs"
 
   package func validate() throws(WarrenError) {
     func require(_ value: Duration, in range: ClosedRange<Duration>, _ rule: String) throws(WarrenError) {
@@ -25,6 +28,10 @@ package struct StandbyPolicy: Hashable, Sendable {
     try require(interval, in: .seconds(1)...(.seconds(168 * 3600)), "interval must be from 1s to 168h")
     try require(maxLoss, in: .seconds(1)...(.seconds(8760 * 3600)), "maximum loss must be from 1s to 8760h")
     try require(maxFreeze, in: .milliseconds(1)...(.seconds(600)), "maximum freeze must be from 1ms to 10m")
+    if let bandwidth, !(1 << 10...1 << 40).contains(bandwidth) {
+      throw WarrenError(
+        .invalidArgument, "a standby's bandwidth must be from 1KiB to 1TiB per second; give such a size")
+    }
     if let node, !(1...253).contains(node.rawValue.utf8.count) {
       throw WarrenError(.invalidArgument, "the standby's node is not a node's name; see 'warren node list'")
     }

@@ -51,3 +51,13 @@ extension ClusterVolume.Origin {
     return "\(project.isEmpty ? "path" : project)_\(base.isEmpty ? "dir" : base)-\(digits)"
   }
 }
+
+extension ClusterVolume {
+  /// `NODE:PATH`, on a volume that a failover has made of a path.
+  package static let promotedLabel = "io.warren.path.promoted"
+
+  /// The path on this node that it was before a failover.
+  package func formerPath(on node: NodeID) -> String? {
+    labels[Self.promotedLabel].flatMap { $0.hasPrefix("\(node):/") ? String($0.dropFirst("\(node):".count)) : nil }
+  }
+}

@@ -48,6 +48,9 @@ package struct SecurityDirectory: Sendable {
     try PrivateFile(identityFile).write(try credentials.file(sealedWith: keys))
   }
 
+  /// A manager issues itself new ones at its start.
+  package func removeCredentials() { PrivateFile(identityFile).remove() }
+
   /// What a node joins with: the same key each time until it is done, so that a cluster that took it in without its knowing knows it again.
   package func joiningKey() throws -> P256.Signing.PrivateKey {
     let keys = try sealingKeys()

@@ -17,7 +17,7 @@ extension ConditionReader {
         $0.policy = policy.wire
       }
     }
-    for status in StandbyStatus.all(in: view, reports: replicas.reports(now: now), now: now) {
+    for status in StandbyStatus.all(in: view, reports: replicas.reports(of: view.standbyGroups, now: now), now: now) {
       let answer = status.wire(in: view)
       for id in status.group.members.keys { answers[id] = answer }
     }
@@ -27,7 +27,7 @@ extension ConditionReader {
   /// By the volume's name; nil for one without a copy. Empty on a follower.
   package func standbyAges(in view: StoreView, now: Timestamp) -> [String: Duration?] {
     var ages: [String: Duration?] = [:]
-    let reports = replicas.reports(now: now)
+    let reports = replicas.reports(of: view.standbyGroups, now: now)
     for status in StandbyStatus.all(in: view, reports: reports, now: now) where status.report != nil {
       for volume in view.volumes(of: status.group) { ages.updateValue(status.replica?.age, forKey: volume.name) }
     }

@@ -26,7 +26,7 @@ package final class ConditionReader: Sendable {
     Conditions.find(
       ConditionInputs(
         view: view, now: store.now(), raft: overview(), failoverObstacles: failoverObstacles.withLockedValue { $0 },
-        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(now: store.now()),
+        onsets: onsets.withLockedValue { $0 }, replicas: replicas.reports(of: view.standbyGroups, now: store.now()),
         failingLoops: loopFailures.conditions))
   }
 }

@@ -44,8 +44,9 @@ enum FailoverConditions {
     let mode = group.policy.failover == .auto ? "its standby is being checked" : "its failover is manual"
     let node = view.node(group.primary)
     var condition = Condition(
-      "not-failed-over", .critical, ConditionSubject("volume", name), since: node?.meta.updatedAt ?? inputs.now,
-      summary: "volume \(name) is on node \(group.primary), which \(node == nil ? "was removed" : "is down"), "
+      "not-failed-over", .critical, ConditionSubject("volume", name),
+      since: group.fault?.since ?? node?.meta.updatedAt ?? inputs.now,
+      summary: "volume \(name) is on node \(group.primary), which \(view.outage(of: group)), "
         + "and has not failed over: \(isRunning ? "a failover is under way" : obstacle ?? mode)",
       nextStep: isRunning
         ? "warren operation list" : "bring the node back, or see what would be lost: warren volume failover \(name)")

@@ -6,21 +6,39 @@ import Protection
 
 /// Standbys that would not help as the user expects. A group is named after its first volume with a policy.
 enum StandbyConditions {
+  private static let unverifiedAfter = Duration.seconds(14 * 24 * 3600)
+
   static func find(_ inputs: ConditionInputs) -> [Condition] {
-    StandbyStatus.all(in: inputs.view, reports: inputs.replicas, now: inputs.now).flatMap { status -> [Condition] in
-      // `FailoverConditions` reports a primary that is down.
-      guard inputs.view.isReady(status.group.primary) else { return [] }
-      let records = status.placement.records
-      guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
-      return [copy(status, name, inputs), failover(status, name, inputs)].compactMap(\.self).map { found in
-        var condition = found
-        let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
-        let away = nodes.filter(inputs.view.isLost)
-        // So a silence for work on one node covers it.
-        condition.nodes = away.isEmpty ? nodes : away
-        condition.services = status.placement.services.map(\.spec.name)
-        return condition
+    let statuses = StandbyStatus.all(in: inputs.view, reports: inputs.replicas, now: inputs.now)
+    return ungrouped(inputs)
+      + statuses.flatMap { status -> [Condition] in
+        // `FailoverConditions` reports a primary that is lost.
+        guard inputs.view.hasPrimary(status.group) else { return [] }
+        let records = status.placement.records
+        guard let name = (records.first { $0.standby != nil } ?? records.first)?.name else { return [] }
+        return [copy, failover, verification, recovery].compactMap { $0(status, name, inputs) }.map { found in
+          var condition = found
+          let nodes = [status.group.primary, status.group.standbyNode].compactMap(\.self)
+          let away = nodes.filter(inputs.view.isLost)
+          // So a silence for work on one node covers it.
+          condition.nodes = away.isEmpty ? nodes : away
+          condition.services = status.placement.services.map(\.spec.name)
+          return condition
+        }
       }
+  }
+
+  /// Volumes that the leader has yet to give their group.
+  private static func ungrouped(_ inputs: ConditionInputs) -> [Condition] {
+    let view = inputs.view
+    return view.volumes.filter { volume in
+      volume.standby != nil && volume.hasData && volume.obstacleToStandby == nil
+        && view.standbyGroup(of: view.outermost(volume).id) == nil
+    }.map {
+      Condition(
+        "standby-pending", .warning, ConditionSubject("volume", $0.name), incident: "standby", since: inputs.now,
+        summary: "volume \($0.name) has no standby yet: a node is being chosen",
+        nextStep: "warren volume inspect \($0.name)")
     }
   }
 
@@ -28,7 +46,10 @@ enum StandbyConditions {
     let age = status.replica?.age ?? .zero
     let summary: String
     switch status.state {
-    case .ok, .pending, .promoting: return nil
+    case .ok, .promoting: return nil
+    // Only the leader hears about copies.
+    case .pending where !inputs.raft.isLeader: return nil
+    case .pending: summary = "volume \(name) has no standby yet"
     case .missing: summary = "volume \(name) has no standby"
     case .failing: summary = "the standby of volume \(name) is not being updated"
     case .old: summary = "the standby of volume \(name) is \(DurationText.format(age)) old"
@@ -51,5 +72,40 @@ enum StandbyConditions {
       nextStep: "warren volume inspect \(name)")
     condition.detail = status.report?.imageProblem ?? ""
     return condition
+  }
+
+  private static func verification(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    guard let result = status.report?.verification else { return nil }
+    let subject = ConditionSubject("volume", name)
+    if result.differenceCount > 0 {
+      var condition = Condition(
+        "standby-differed", .warning, subject, since: inputs.now,
+        summary: "the standby of volume \(name) has differed from its data in \(result.differenceCount) of its files",
+        nextStep: "check the disks of both nodes, then run: warren volume verify \(name)")
+      condition.detail = result.differenceList
+      return condition
+    }
+    let due = max(result.verifiedAt ?? .epoch, status.group.meta.updatedAt) + unverifiedAfter
+    guard status.replica != nil, inputs.now > due else { return nil }
+    return Condition(
+      "standby-unverified", .warning, subject, since: due,
+      summary: "the standby of volume \(name) has not been verified for two weeks",
+      nextStep: "warren volume verify \(name)")
+  }
+
+  /// Without a manager, the standby's node learns what its copy is only from a backup of the cluster's state.
+  private static func recovery(_ status: StandbyStatus, _ name: String, _ inputs: ConditionInputs) -> Condition? {
+    let view = inputs.view
+    let group = status.group
+    let saved = view.backupRecords.filter { $0.subject == BackupRecord.state }.compactMap(\.succeededAt).max()
+    guard view.onlyManager?.id == group.primary, group.standbyNode != nil,
+      saved.map({ $0 < group.meta.updatedAt }) ?? true
+    else {
+      return nil
+    }
+    return Condition(
+      "standby-needs-backup", .warning, ConditionSubject("volume", name), since: group.meta.updatedAt,
+      summary: "volume \(name) is on the only manager, and no backup of the cluster's state knows its present standby",
+      nextStep: view.backupDestinations.isEmpty ? "warren backup add --help" : "warren backup run")
   }
 }

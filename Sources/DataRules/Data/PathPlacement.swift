@@ -113,6 +113,11 @@ struct PathPlacement {
       }
       try transaction.put(record)
     }
+    // A pin for the paths of an earlier template would keep the service from the only nodes that it may use.
+    let stale = Set(pins.values).subtracting(claimed.compactMap(\.nodeID))
+    for node in stale where !service.spec.allows(node, in: transaction.view) {
+      try PathClaims.unpin([name], from: node, in: &transaction)
+    }
     return findings
   }
 

@@ -87,10 +87,21 @@ struct RecordRepair {
         findings += try noteNewerPaths(of: service, in: &transaction)
       }
       findings += try adoptAnonymousVolumes(of: service, in: &transaction)
+      if occasion == .restore { try noteResumedUse(by: service, in: &transaction) }
       if occasion != .deploy { try forgetDeletedVolumes(of: service, in: &transaction) }
       findings += volumesOfFormerNames(of: service, in: transaction.view)
     }
     return findings
+  }
+
+  /// The tasks of the backup go on without being placed again. What they write is newer than what a silent node has.
+  private func noteResumedUse(by service: ClusterService, in transaction: inout StoreTransaction) throws {
+    for var record in transaction.view.volumes where record.owner?.isOf(service) == true {
+      guard survey.copy(of: record) != nil, transaction.view.tasks(using: [record]).contains(where: \.isMeantToRun)
+      else { continue }
+      record.usedAt = now
+      try transaction.put(record)
+    }
   }
 
   /// An earlier anonymous volume that was deleted after the store's state would hold up a failover to its node.

@@ -18,7 +18,7 @@ package struct RelativePaths {
   /// On the record of a copy that was made after copies of paths inside it. Those are mounted into it.
   static let nestsLabel = "io.warren.path.nests"
   /// On the record of a directory on a node that a failover has made a volume. The client sends it no local changes.
-  static let promotedLabel = "io.warren.path.promoted"
+  static let promotedLabel = ClusterVolume.promotedLabel
 
   let plan: DataPlan
   package private(set) var resolved: [ResolvedPath] = []

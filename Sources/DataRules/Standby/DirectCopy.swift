@@ -18,6 +18,11 @@ package struct DirectCopy {
 
   /// While the services run.
   package func sendMost() async throws {
+    // A standby's files were compared only when they changed. Without room or time for a point-in-time copy, all
+    // files count as changed below.
+    do { if group.move == nil { try await sync(isFinal: false, verifies: true) } } catch let error as WarrenError {
+      guard [.resourceExhausted, .deadlineExceeded, .unimplemented].contains(error.code) else { throw error }
+    }
     try await sync(isFinal: false)
     // A job that has started meanwhile would make the lock fail, and waste the copy.
     let store = context.store
@@ -47,13 +52,14 @@ package struct DirectCopy {
     return zip(volumes, copies).map { PromotedData($0, at: $1, of: replica) }
   }
 
-  private func sync(isFinal: Bool) async throws {
+  private func sync(isFinal: Bool, verifies: Bool = false) async throws {
     let names = context.store.view.volumes(of: group).map(\.name).abridgedList
-    let step = isFinal ? "copying the last changes of \(names)" : "copying \(names)"
+    let step = isFinal ? "copying the last changes of \(names)" : "\(verifies ? "verifying" : "copying") \(names)"
     context.activity.report(CopyProgress(step), of: id)
     defer { context.activity.report(nil, of: id) }
-    let sync = ReplicaSync(group: group.id.rawValue, generation: group.generation, isFinal: isFinal)
-    try await withCancellation(when: { await lossOfTarget() }) {
+    var sync = ReplicaSync(group: group.id.rawValue, generation: group.generation, isFinal: isFinal)
+    sync.verifies = verifies
+    try await withCancellation(when: { await lossOfTarget() }) { [sync] in
       try await context.nodes.replicas(on: group.primary).syncReplica(sync) {
         context.activity.report(CopyProgress(step, done: $0, of: $1), of: id)
       }

@@ -30,7 +30,7 @@ extension VolumeCopier {
     }
   }
 
-  func replicas(on node: NodeID) throws(WarrenError) -> any ReplicaOperations {
+  package func replicas(on node: NodeID) throws(WarrenError) -> any ReplicaOperations {
     if let replicas = try? operations(on: node, for: "").replicas { return replicas }
     throw WarrenError(.unavailable, "node \(node) cannot be reached; try again")
   }

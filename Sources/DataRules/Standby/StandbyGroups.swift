@@ -25,13 +25,29 @@ package enum StandbyGroups {
     let volumes = view.volumes(of: group)
     // The planner divides a group of which only a part has moved.
     guard volumes.allSatisfy({ $0.nodeID == node }) else { return }
-    if group.standbyNode == node { group.standbyNode = view.isReady(group.primary) ? group.primary : nil }
+    let old = group
     group.primary = node
     group.members = Dictionary(uniqueKeysWithValues: volumes.map { ($0.id, $0.dataID) })
-    group.epoch += 1
+    group.beginEpoch(after: old)
+    if old.standbyNode == node {
+      group.standbyNode = view.isReady(old.primary) ? old.primary : nil
+      if old.fault != nil {
+        group.standbyNode = StandbyPlacement(volumes, in: view).bestNode(for: old.policy, last: old.primary)
+      }
+    }
     group.generation += 1
     group.promotion = nil
     group.lastFailover = failover ?? group.lastFailover
     try transaction.put(group)
+  }
+}
+
+extension StandbyGroup {
+  /// For a new primary. No copy of an earlier epoch can be promoted.
+  mutating func beginEpoch(after old: StandbyGroup) {
+    epoch = old.epoch + 1
+    formerMembers = old.members
+    formerStandby = nil
+    fault = nil
   }
 }

@@ -4,6 +4,11 @@ import ManagerCore
 import Orchestration
 
 extension StoreView {
+  package var onlyManager: ClusterNode? {
+    let managers = nodes.filter(\.holdsLog)
+    return managers.count == 1 ? managers.first : nil
+  }
+
   /// The group that keeps this volume's standby; never the temporary one of a move.
   package func standbyGroup(of volume: VolumeID) -> StandbyGroup? {
     standbyGroups.first { $0.move == nil && $0.members[volume] != nil }
@@ -19,9 +24,18 @@ extension StoreView {
       || services.contains { !$0.spec.standbys.isEmpty }
   }
 
+  /// Whether the node with the data is up, and can serve it.
+  package func hasPrimary(_ group: StandbyGroup) -> Bool { isReady(group.primary) && group.fault == nil }
+
+  /// For a group without its primary; follows the name of that node.
+  package func outage(of group: StandbyGroup) -> String {
+    if node(group.primary) == nil { return "was removed" }
+    return (isReady(group.primary) ? group.fault?.text : nil) ?? "is down"
+  }
+
   /// Whether the primary's data is out of reach, so that the standby may be the only copy.
   func isStranded(_ group: StandbyGroup) -> Bool {
-    !isReady(group.primary) || volumes(of: group).contains { $0.hold == .lost }
+    !hasPrimary(group) || volumes(of: group).contains { $0.hold == .lost }
   }
 
   /// Takes the place of advice to give data up. Nil without a standby.

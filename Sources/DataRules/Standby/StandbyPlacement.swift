@@ -9,9 +9,9 @@ package struct StandbyPlacement {
   package let users: [DataGraph.User]
   /// Each once.
   package let services: [ClusterService]
-  private let view: StoreView
+  let view: StoreView
 
-  private let graph: DataGraph
+  package let graph: DataGraph
 
   /// - Parameter graph: that of the view, if the caller has it.
   package init(_ start: [ClusterVolume], user: DataGraph.User? = nil, graph: DataGraph? = nil, in view: StoreView) {
@@ -35,10 +35,13 @@ package struct StandbyPlacement {
   private var workers: [ClusterNode] { view.nodes.filter(\.isWorker).sorted(on: \.id) }
 
   /// Why the node cannot take the data and its services now.
-  package func obstacle(on id: NodeID) -> String? { lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes }
+  package func obstacle(on id: NodeID) -> String? {
+    if let obstacle = lastingObstacle(on: id) ?? view.node(id)?.obstacleToVolumes { return obstacle }
+    return view.node(id)?.runtimeProblem.isEmpty == false ? "node \(id) cannot use its container runtime" : nil
+  }
 
   /// The same, but a node that is down or draining is expected back.
-  func lastingObstacle(on id: NodeID) -> String? {
+  package func lastingObstacle(on id: NodeID) -> String? {
     guard let node = view.node(id), !node.leaving else { return "node \(id) is not in the cluster" }
     if id == primary { return "node \(id) has the data itself" }
     if let obstacle = node.obstacleToStandbys { return obstacle }
@@ -76,11 +79,12 @@ package struct StandbyPlacement {
   }
 
   /// The best node for a new standby.
-  func bestNode(for policy: StandbyPolicy) -> NodeID? {
+  /// - Parameter last: a node that is taken only if no other fits.
+  func bestNode(for policy: StandbyPolicy, last: NodeID? = nil) -> NodeID? {
     let architecture = primary.flatMap(view.node)?.description.architecture
     func rank(_ node: ClusterNode) -> [Int] {
       let drawbacks = [
-        node.description.architecture != architecture, shortage(on: node) != nil,
+        node.id == last, node.description.architecture != architecture, shortage(on: node) != nil,
         policy.failover == .auto && !view.quorumSurvives(node.id), !node.diskPressure.isEmpty,
       ]
       return drawbacks.map { $0 ? 1 : 0 } + [view.standbyGroups.count { $0.standbyNode == node.id }]
@@ -170,6 +174,7 @@ extension StandbyPolicy {
     for policy in policies {
       merged.node = merged.node ?? policy.node
       merged.interval = min(merged.interval, policy.interval)
+      merged.bandwidth = [merged.bandwidth, policy.bandwidth].compactMap(\.self).min()
       // The copy of the group needs the time of its slowest member.
       merged.maxFreeze = max(merged.maxFreeze, policy.maxFreeze)
       if policy.failover == merged.failover { merged.maxLoss = min(merged.maxLoss, policy.maxLoss) }

@@ -56,7 +56,8 @@ package struct StandbyPlanner {
       let isFit = group.standbyNode.map { placement.lastingObstacle(on: $0) == nil } == true
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
-      try store(group, replacing: old, in: &transaction)
+      if members.contains(where: { old?.members[$0.id] != $0.dataID }) { group.readyGeneration = nil }
+      try store(group, replacing: old, haveWritersStarted: placement.startingWriter(now: now) == nil, in: &transaction)
     }
     for group in unmatched { try transaction.remove(group) }
   }
@@ -98,25 +99,35 @@ package struct StandbyPlanner {
   }
 
   private func store(
-    _ group: StandbyGroup, replacing old: StandbyGroup?, in transaction: inout StoreTransaction
+    _ group: StandbyGroup, replacing old: StandbyGroup?, haveWritersStarted: Bool = false,
+    in transaction: inout StoreTransaction
   ) throws {
-    guard let old else { return try transaction.put(group) }
     var new = group
-    if new.primary != old.primary { new.epoch += 1 }
-    if new.primary != old.primary || new.standbyNode != old.standbyNode || new.members != old.members
-      || new.policy.failover != old.policy.failover
+    let becomesReady = new.readyGeneration == nil && haveWritersStarted
+    if let old, new.primary != old.primary {
+      new.beginEpoch(after: old)
+    } else if let old, new.standbyNode != old.standbyNode {
+      // While there is a former node, the present one has no whole copy.
+      let former = old.formerStandby ?? old.standbyNode
+      new.formerStandby = former == new.standbyNode ? nil : former
+    }
+    if let old,
+      new.primary != old.primary || new.standbyNode != old.standbyNode || new.members != old.members
+        || new.policy.failover != old.policy.failover || becomesReady
     {
       new.generation += 1
     }
+    // The primary makes a copy at once for a new generation.
+    if becomesReady { new.readyGeneration = new.generation }
     if new != old { try transaction.put(new) }
   }
 
-  /// The plans of the groups in which the node is the primary or the standby.
+  /// The plans of the groups in which the node is the primary, or has a copy.
   /// - Parameter sent: supplies a key that cannot be opened now. A node deletes the replica of a plan that it loses.
   package static func standbyPlans(
     of node: NodeID, sealer: SecretSealer, sent: [StandbyPlan] = [], in view: StoreView
   ) -> [StandbyPlan] {
-    let groups = view.standbyGroups.filter { $0.primary == node || $0.standbyNode == node }
+    let groups = view.standbyGroups.filter { [$0.primary, $0.standbyNode, $0.formerStandby].contains(node) }
     return groups.sorted(on: \.id).map { stored in
       let opened = try? sealer.keys().open(stored.sealedKey, for: .standbyKey)
       // With a key that no peer has, the node keeps its replica and accepts no connection.

@@ -35,6 +35,11 @@ enum StandbyReview {
     if let lack = placement.lackOfNode(for: policy, isLasting: false) {
       texts.append("no node can take over \(placement.title): \(lack)")
     }
+    if let node = view.onlyManager, node.isWorker, [node.id, nil].contains(placement.primary) {
+      texts.append(
+        "if \(placement.title) is lost with node \(node.id), the only manager, its standby can be used only with a "
+          + "backup of the cluster's state that is made from now on; see 'warren backup add' and 'warren backup run'")
+    }
     guard policy.failover == .auto else {
       if let tie = placement.tie { texts.append("a failover of \(placement.title) would leave data behind: \(tie)") }
       return texts
@@ -76,6 +81,7 @@ enum StandbyReview {
     if policy != old.upcomingPolicy {
       let interval = DurationText.format(policy.interval)
       texts.append("\(placement.title) is copied to a standby every \(interval); \(StandbyPolicy.lossWarning)")
+      texts.append("for the standby of \(placement.title), \(StandbyPolicy.roomNote)")
     }
     return texts + warnings(about: policy, placement, in: view)
   }

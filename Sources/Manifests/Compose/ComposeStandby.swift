@@ -25,7 +25,10 @@ enum ComposeStandby {
       case "failover": policy.failover = try field.value.choice([("manual", .manual), ("auto", .auto)])
       case "max_loss": policy.maxLoss = try field.value.text(DurationText.parse)
       case "max_freeze": policy.maxFreeze = try field.value.text(DurationText.parse)
-      default: throw DocumentError.unknown(field, ["node", "every", "failover", "max_loss", "max_freeze"])
+      case "bandwidth":
+        let bytes = try field.value.text(ByteSize.parse)
+        policy.bandwidth = bytes == 0 ? nil : bytes
+      default: throw DocumentError.unknown(field, ["node", "every", "failover", "max_loss", "max_freeze", "bandwidth"])
       }
     }
     do { try policy.validate() } catch { throw value.error(error.message) }

@@ -11,8 +11,9 @@ struct ClusterRestore: AsyncParsableCommand {
       "warren cluster restore /backup/warren-2026-03-01", "age -d backup.age | warren cluster restore - --manager-only",
       "warren cluster restore --from s3:https://s3.example.com/backups --password-file password --env-file keys",
       note:
-        "Use it when all managers are lost; if one is left, use 'warren cluster recover'. It creates the data directory; then run "
-        + "'warren start --detach'. Workers and tokens stay valid. Former managers are refused when they return. "
+        "Use it when all managers are lost; if one is left, use 'warren cluster recover'. It creates the data "
+        + "directory, or makes the worker in it the manager; then run 'warren start --detach'. Workers and tokens "
+        + "stay valid. Former managers are refused when they return. "
         + "With --from, the data of the lost machines comes back after the start."))
 
   @Argument(help: "A file that 'warren cluster backup' wrote, or - for standard input.", completion: .file())

@@ -1,5 +1,7 @@
 import ClusterModel
 import ClusterSecurity
+import ClusterStore
+import DataRules
 import Glibc
 import NodeMembership
 import RaftStorage
@@ -33,18 +35,25 @@ package struct ClusterRestoration: Sendable {
     let before = try backup.view()
     let directory = DataDirectory(options.dataDir)
     let keys = try backup.sealingKeys()
-    try Self.check(directory, takes: keys)
+    let worker = try worker(in: directory, of: before)
     var settings = options.settings
-    settings.chooseSubnet(beside: before.cluster?.range)
-    let nodeID = try DaemonConfiguration.nodeID(options.nodeID)
+    if worker == nil {
+      try Self.check(directory, takes: keys)
+      settings.chooseSubnet(beside: before.cluster?.range)
+    } else {
+      settings = settings.completed(by: try directory.settings() ?? DaemonSettings())
+      settings.changedRole = true
+    }
+    let nodeID = try worker ?? DaemonConfiguration.nodeID(options.nodeID)
     let configuration = try DaemonConfiguration(nodeID: nodeID, dataDirectory: directory.path, settings: settings)
-    if let taken = before.node(nodeID), !taken.isManager, expectsWorkers {
+    if let taken = before.node(nodeID), !taken.isManager, expectsWorkers, worker == nil {
       throw WarrenError(.alreadyExists, "node \(nodeID) is a worker of the cluster; give this machine another name with --node-id")
     }
     let refounding = Refounding(manager: nodeID, runsContainers: configuration.runsContainers, now: .now, backup: backup.madeAt)
     var after = try refounding(before)
     var remarks: [String] = []
-    if case .repository(let repository) = source {
+    if case .repository(var repository) = source {
+      if worker != nil { repository.keepsWorkers = true }
       remarks = try await repository.prepare(&after, before: before, on: try configuration.node(), keys: keys)
     }
     let identity = LogIdentity(clusterID: backup.cluster, nodeID: nodeID, memberID: refounding.founder(of: before))
@@ -56,12 +65,42 @@ package struct ClusterRestoration: Sendable {
     if !force { try await LastManager.refuseReachable(givenUp + [before.node(nodeID)].compactMap { $0 }) }
     try directory.prepare()
     try directory.keep(settings)
-    try directory.security.keep(keys)
+    // A worker's journal is sealed with its own keys.
+    try directory.security.keep(worker == nil ? keys : keys.adopting(try directory.security.sealingKeys()))
     // Of an attempt to join that failed: the next start would take the log for one that was given up.
     directory.security.hasJoined()
     // The last step: before it the directory holds no node, and the command can be given again.
     try LogDatabase.found(beginning, dataDirectory: directory.path)
-    options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks))
+    // With a worker's certificate, the next start would remove the log again.
+    if worker != nil { directory.security.removeCredentials() }
+    let steps = worker == nil ? [afterStart(configuration)] : Self.stepsOfSurvivor(nodeID, configuration, in: after)
+    options.console.write(text(backup, configuration, givenUp: givenUp.map(\.id), remarks: remarks, steps: steps))
+  }
+
+  /// The worker of this cluster that has the directory. It becomes the manager, with its containers and its data.
+  private func worker(in directory: DataDirectory, of view: StoreView) throws -> NodeID? {
+    try directory.finishTransition()
+    guard case .worker(let credentials) = try directory.occupant(), credentials.identity.cluster == view.cluster?.id
+    else { return nil }
+    let node = credentials.identity.node
+    try directory.check(try options.nodeID.map { try DaemonConfiguration.nodeID($0) }, is: node)
+    func refusal(_ reason: String) -> WarrenError {
+      WarrenError(.failedPrecondition, "worker \(node) in \(directory.path) cannot become the manager; \(reason)")
+    }
+    if try directory.isInUse() { throw refusal("its daemon runs; stop that first, as with 'systemctl stop warren'") }
+    if options.settings.managerOnly == true { throw refusal("it runs containers; leave --manager-only out") }
+    guard view.node(node) != nil else { throw refusal("it joined after this backup; use a newer one") }
+    return node
+  }
+
+  private static func stepsOfSurvivor(
+    _ node: NodeID, _ configuration: DaemonConfiguration, in view: StoreView
+  ) -> [String] {
+    let groups = view.standbyGroups.filter { [$0.standbyNode, $0.formerStandby].contains(node) }
+    let names = groups.filter { view.node($0.primary) == nil }.compactMap { view.volumes(of: $0).map(\.name).min() }
+    let others = "on each other worker:\n    warren worker start --manager \(configuration.apiAddress)"
+    return names.sorted().map { "warren volume failover \($0)" }
+      + (view.nodes.contains { $0.id != node && $0.isWorker } ? [others] : [])
   }
 
   private var expectsWorkers: Bool {
@@ -106,24 +145,25 @@ package struct ClusterRestoration: Sendable {
     }
   }
 
-  private func text(
-    _ backup: Backup, _ configuration: DaemonConfiguration, givenUp: [NodeID], remarks: [String]
-  ) -> String {
-    let afterStart =
-      expectsWorkers
+  private func afterStart(_ configuration: DaemonConfiguration) -> String {
+    expectsWorkers
       ? "on each worker, unless this machine has the name or address of a manager of before:\n"
         + "    warren worker start --manager \(configuration.apiAddress)"
       : "the data then comes back by itself; to follow that:\n    warren backup restore --lost"
-    return """
-      ✓ Cluster restored: \(backup.header.clusterID)
-        As of: \(backup.header.madeAt.rfc3339), entry \(backup.header.index), by \(backup.header.nodeID)
-        Node ID: \(configuration.nodeID)
-        Managers given up: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
-      \(remarks.map { "  \($0)\n" }.joined())
-      Next steps:
-        warren start --data-dir \(configuration.dataDirectory)
-        \(afterStart)
+  }
 
-      """
+  private func text(
+    _ backup: Backup, _ configuration: DaemonConfiguration, givenUp: [NodeID], remarks: [String], steps: [String]
+  ) -> String {
+    """
+    ✓ Cluster restored: \(backup.header.clusterID)
+      As of: \(backup.header.madeAt.rfc3339), entry \(backup.header.index), by \(backup.header.nodeID)
+      Node ID: \(configuration.nodeID)
+      Managers given up: \(givenUp.isEmpty ? "none" : givenUp.map(\.rawValue).joined(separator: ", "))
+    \(remarks.map { "  \($0)\n" }.joined())
+    Next steps:
+      warren start --data-dir \(configuration.dataDirectory)
+    \(steps.map { "  \($0)\n" }.joined())
+    """
   }
 }

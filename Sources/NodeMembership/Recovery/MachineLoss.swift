@@ -17,10 +17,13 @@ package struct MachineLoss: Sendable {
     self.request = request
   }
 
+  /// Whether the machine is a worker of the cluster, which has kept its data.
+  private func isSurvivor(in before: StoreView) -> Bool { keepsWorkers && before.node(node.id)?.isManager == false }
+
   /// The node whose place the new machine takes: the one with its name, else the former manager with the most data.
   /// A worker keeps its place, since it may return.
   package func predecessor(in before: StoreView) -> ClusterNode? {
-    guard node.isWorker else { return nil }
+    guard node.isWorker, !isSurvivor(in: before) else { return nil }
     let rank = { (old: ClusterNode) in (before.volumes.count { $0.nodeID == old.id }, old.id) }
     return before.node(node.id) ?? before.nodes.filter { $0.roles == [.manager, .worker] }.max { rank($0) < rank($1) }
   }
@@ -28,7 +31,7 @@ package struct MachineLoss: Sendable {
   /// - Parameter before: the state of the backup.
   package func callAsFunction(_ refounded: StoreView, before: StoreView) -> StoreView {
     var view = refounded
-    let survivors = Set(view.nodes.map(\.id).filter { keepsWorkers && $0 != node.id })
+    let survivors = Set(view.nodes.map(\.id).filter { keepsWorkers && ($0 != node.id || isSurvivor(in: before)) })
     for var lost in view.nodes where !survivors.contains(lost.id) {
       lost.state = .down
       lost.message = "the cluster was restored without it"
@@ -39,7 +42,11 @@ package struct MachineLoss: Sendable {
       task.nodeID = nil
       if task.isDone { view.rewrite(task) } else { view.remove(task) }
     }
-    for record in view.volumes where record.nodeID.map(survivors.contains) == false { markLost(record, in: &view) }
+    for record in view.volumes where record.nodeID.map(survivors.contains) == false {
+      // Its standby is newer than any backup, and takes over with `volume failover`.
+      let standby = refounded.standbyGroup(of: refounded.outermost(record).id)?.standbyNode
+      if standby != node.id || !isSurvivor(in: before) { markLost(record, in: &view) }
+    }
     if let old = predecessor(in: before) { succeed(old, in: &view) }
     if view.volumes.contains(where: { $0.hold == .lost }) {
       var operation = ClusterOperation(restoring: request)

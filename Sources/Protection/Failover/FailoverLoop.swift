@@ -67,6 +67,9 @@ package struct FailoverLoop: Sendable {
           age: max($0.replica.age, store.now() - $0.dataTime))
       }
       if let obstacle = await leaseObstacle(group, replica) { return "\(obstacle)" }
+      if let reading, !group.isReady(reading.replica) {
+        return "its standby is from before its services were first healthy"
+      }
       var request = try plan.request(with: reading)
       if !request.emptyVolumes.isEmpty { return "\(request.emptyVolumes.abridgedList) has no copy yet" }
       request.isAutomatic = true
@@ -84,19 +87,22 @@ package struct FailoverLoop: Sendable {
 
   private func storedObstacle(to group: StandbyGroup, in view: StoreView) -> String? {
     if view.unfinishedFailover(of: group.id) != nil { return "\(Promotion.Obstacle.underWay)" }
+    let fault = view.isReady(group.primary) ? group.fault : nil
+    if let fault, store.now() - fault.since < fault.grace { return "its node is given time to recover" }
     // Promotions of this group that were tried since the primary went down.
     let earlier = view.operations.filter {
       $0.isPromotion && $0.failover?.group == group.id.rawValue && $0.failover?.epoch == group.epoch
-        && $0.meta.version > view.node(group.primary)?.meta.version ?? 0
+        && $0.meta.version > view.node(group.primary)?.meta.version ?? 0 && $0.meta.createdAt >= fault?.since ?? .epoch
     }
     if earlier.contains(where: { $0.state == .cancelled }) { return "its failover was cancelled" }
     if earlier.contains(where: { (.zero..<Self.retryDelay).contains(store.now() - $0.meta.updatedAt) }) {
       return "its last failover failed (see: warren operation list)"
     }
-    return FailoverPlan.obstacle(to: group, in: view) ?? StandbyPlacement(view.volumes(of: group), in: view).tie
+    let placement = StandbyPlacement(view.volumes(of: group), in: view)
+    return FailoverPlan.obstacle(to: group, in: view) ?? group.standbyNode.flatMap(placement.obstacle) ?? placement.tie
   }
 }
 
 extension StoreView {
-  package var groupsWithoutPrimary: [StandbyGroup] { standbyGroups.filter { $0.move == nil && !isReady($0.primary) } }
+  package var groupsWithoutPrimary: [StandbyGroup] { standbyGroups.filter { $0.move == nil && !hasPrimary($0) } }
 }

@@ -21,7 +21,7 @@ package struct FailoverPlan: Sendable {
     self.group = group
     volumes = view.volumes(of: group).sorted(on: \.name)
     target = group.standbyNode ?? group.primary
-    isSwitchover = view.isReady(group.primary)
+    isSwitchover = view.hasPrimary(group)
   }
 
   /// - Throws: `failedPrecondition` also when the request no longer describes what would happen.
@@ -35,7 +35,8 @@ package struct FailoverPlan: Sendable {
     throw refusal(
       isSwitchover
         ? "node \(group.primary) is back, so no write has to be lost; 'warren volume failover' now switches over"
-        : "node \(group.primary) went down; run 'warren volume failover' again to see what would be lost")
+        : "node \(group.primary) \(group.fault?.text ?? "went down"); "
+          + "run 'warren volume failover' again to see what would be lost")
   }
 
   package static func obstacle(to group: StandbyGroup, in view: StoreView) -> String? {
@@ -47,8 +48,21 @@ package struct FailoverPlan: Sendable {
     }
     guard view.isReady(target) else { return "node \(target), which has its standby, is down" }
     let placement = StandbyPlacement(volumes, in: view)
-    // With the primary down, part of the data is better than none.
-    return placement.obstacle(on: target) ?? (view.isReady(group.primary) ? placement.tie : nil)
+    if view.hasPrimary(group) { return placement.obstacle(on: target) ?? placement.tie }
+    // Now part of the data is better than none, and a drained node better than no node.
+    let isDrained = view.node(target)?.drainedByAdministrator == true
+    return isDrained ? placement.lastingObstacle(on: target) : placement.obstacle(on: target)
+  }
+
+  /// What the operator should know before confirming a loss.
+  package func warnings(about reading: ReplicaReading?, in view: StoreView) -> [String] {
+    guard let reading, !isSwitchover else { return [] }
+    var texts: [String] = []
+    if !group.isReady(reading.replica) {
+      texts.append("The standby is from before its services were first healthy, so they may not start on it.")
+    }
+    if view.node(target)?.availability == .drain { texts.append("Node \(target) is drained, and will be activated.") }
+    return texts
   }
 
   /// - Parameter reading: of the target; a switchover needs none.
@@ -61,7 +75,7 @@ package struct FailoverPlan: Sendable {
     else {
       throw refusal(
         "node \(target) has no whole copy of the data; bring node \(group.primary) back, "
-          + "or use 'warren backup restore'")
+          + "look for earlier data with 'warren volume list --deleted', or use 'warren backup restore'")
     }
     request.dataTime = reading.dataTime
     request.emptyVolumes = volumes.filter { !reading.replica.dataIDs.contains($0.dataID) }.map(\.name)

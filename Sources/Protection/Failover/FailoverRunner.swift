@@ -76,12 +76,16 @@ package struct FailoverRunner {
 
   private func switchOver(_ plan: FailoverPlan) async throws {
     let copy = DirectCopy(context: context, id: id, group: plan.group, target: plan.target)
-    try await copy.sendMost()
-    let action = "switched over to node \(plan.target)"
-    let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) {
-      try requireUnchanged(plan, in: $0).volumes
+    // The services of a node with a fault may never stop.
+    let volumes = try await withCancellation(when: { await faultOfPrimary() }) {
+      try await copy.sendMost()
+      let action = "switched over to node \(plan.target)"
+      let volumes = try await context.lockVolumes(for: id, action: action, isNewAttempt: false) {
+        try requireUnchanged(plan, in: $0).volumes
+      }
+      try await copy.sendRest()
+      return volumes
     }
-    try await copy.sendRest()
     let copies = volumes.compactMap { $0.standbyLocation(on: plan.target, now: store.now()) }
     try await context.update { transaction in
       try requireUnchanged(plan, in: transaction.view)
@@ -130,7 +134,7 @@ package struct FailoverRunner {
     } catch let error as WarrenError where error.code != .failedPrecondition || !context.nodes.isConnected(target) {
       let problem = "the standby on node \(target) was not promoted; \(error.message)"
       report(problem)
-      guard store.view.isReady(group.primary) else { throw WarrenError(.unavailable, problem) }
+      guard store.view.hasPrimary(group) else { throw WarrenError(.unavailable, problem) }
       throw WarrenError(.failedPrecondition, "\(problem); node \(group.primary) is back, and keeps the data")
     }
   }
@@ -148,8 +152,15 @@ package struct FailoverRunner {
     }
   }
 
+  private func faultOfPrimary() async -> any Error {
+    let group = StandbyGroupID(request.group)
+    _ = await store.until([.standbyGroup]) { $0.standbyGroups[group]?.fault != nil }
+    let fault = store.view.standbyGroups[group]?.fault?.text ?? "has a fault"
+    return WarrenError(.failedPrecondition, "that node \(fault); run the command again to see what would be lost")
+  }
+
   private func firstObstacle() async -> any Error {
-    _ = await store.until([.node]) { (try? FailoverPlan(request, in: $0)) == nil }
+    _ = await store.until([.node, .standbyGroup]) { (try? FailoverPlan(request, in: $0)) == nil }
     return CancellationError()
   }
 

@@ -17,7 +17,7 @@ struct FailoverSwitch {
     let promoted = try current(in: transaction.view, isSwitchover: dataTime == nil)
     try moveUsers(of: promoted.map(\.old), in: &transaction)
     try PathConversion(promoted, from: group.primary).apply(in: &transaction, now: now)
-    var findings: [Finding] = []
+    var findings = try activateTarget(in: &transaction)
     var replaced: [DataLocation] = []
     for data in promoted {
       var record = transaction.view.volume(data.old.id) ?? data.old
@@ -31,6 +31,7 @@ struct FailoverSwitch {
         replaced.append(location)
       }
     }
+    if dataTime != nil { try orphanUsers(of: promoted.map(\.old), in: &transaction) }
     let failover = StandbyGroup.Failover(at: now, from: group.primary, to: target, dataTime: dataTime)
     try StandbyGroups.swapRoles(of: group.id, to: target, after: failover, in: &transaction)
     for record in promoted.map(\.record) {
@@ -81,6 +82,31 @@ struct FailoverSwitch {
       empty.nodeID = target
       empty.dataID = VolumeID.random().rawValue
       try transaction.put(empty)
+    }
+  }
+
+  /// The services could not start on a drained node.
+  private func activateTarget(in transaction: inout StoreTransaction) throws -> [Finding] {
+    guard var node = transaction.view.node(target), node.drainedByAdministrator else { return [] }
+    node.availability = .active
+    node.drainDeadline = nil
+    node.drainedByAdministrator = false
+    try transaction.put(node)
+    return promoted.prefix(1).map { $0.record.finding(.updated, "node \(target) is active again") }
+  }
+
+  /// A node with a fault may never report that they have stopped. Without its lease, no client reaches them.
+  private func orphanUsers(of records: [ClusterVolume], in transaction: inout StoreTransaction) throws {
+    guard let fault = group.fault, transaction.view.isReady(group.primary) else { return }
+    let current = records.map(\.id).compactMap(transaction.view.volume)
+    let services = Set(StandbyPlacement(current, in: transaction.view).services.map(\.id))
+    for var task in transaction.view.tasks(onNode: group.primary)
+    where services.contains(task.serviceID) && !task.isMeantToRun && !task.status.state.isTerminal {
+      task.status.state = .orphaned
+      task.status.message = "node \(group.primary) \(fault.text)"
+      task.status.since = now
+      task.status.nextAttemptAt = nil
+      try transaction.put(task)
     }
   }
 

@@ -30,9 +30,12 @@ package struct LeaderLeases: Sendable {
       standby = await grantor.observe(status, of: group.id, connectedFor: age)
     }
     let leader = await grantor.status(of: group.id)
-    return Promotion.obstacle(
-      group.leaseTerms, maxLoss: group.policy.maxLoss, isPrimaryDown: store.view.node(group.primary)?.state != .ready,
-      replica: replica, leader: leader, standby: standby)
+    let view = store.view
+    let obstacle = Promotion.obstacle(
+      group.leaseTerms, maxLoss: group.policy.maxLoss, isPrimaryDown: !view.hasPrimary(group), replica: replica,
+      leader: leader, standby: standby)
+    // A primary with a fault is heard, and loses its lease with the intent.
+    return obstacle == .primaryMayReturn && view.isReady(group.primary) ? nil : obstacle
   }
 
   /// Returns when both grantors have stopped for the group's committed promotion, and their grants have run out.

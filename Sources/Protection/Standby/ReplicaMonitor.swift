@@ -6,6 +6,12 @@ package struct ReplicaReport: Sendable {
   var replica: Replica?
   /// The standby's node has answered this leader, so a nil `replica` means that it has none.
   var hasAnswered = false
+  /// On the group's former standby's node.
+  var formerReplica: Replica?
+  /// Nil until the primary has answered this leader.
+  var unwritableDataIDs: Set<String>?
+  package var verification = ReplicaVerification()
+  var isOutOfRoom = false
   /// Why the last copy failed. It may quote rsync.
   package var problem = ""
   var progress: ReplicaStatus.Progress?
@@ -18,9 +24,17 @@ package final class ReplicaMonitor: Sendable {
   private struct Entry {
     let primary: NodeID
     let standbyNode: NodeID?
+    var formerStandby: NodeID?
     var report = ReplicaReport()
     /// Runs since the standby's node was asked.
     var asked: Stopwatch?
+
+    init(_ group: StandbyGroup) {
+      primary = group.primary
+      standbyNode = group.standbyNode
+    }
+
+    func isAbout(_ group: StandbyGroup) -> Bool { primary == group.primary && standbyNode == group.standbyNode }
   }
 
   private let entries = NIOLockedValueBox<[StandbyGroupID: Entry]>([:])
@@ -28,8 +42,13 @@ package final class ReplicaMonitor: Sendable {
   package init() {}
 
   /// Empty on a follower. An age goes on growing while its node does not answer.
-  package func reports(now: Timestamp) -> [StandbyGroupID: ReplicaReport] {
-    entries.withLockedValue { $0 }.mapValues { entry in
+  /// - Parameter groups: as they are now. What was heard about their earlier nodes is left out.
+  package func reports(
+    of groups: some Sequence<StandbyGroup>, now: Timestamp
+  ) -> [StandbyGroupID: ReplicaReport] {
+    var entries = entries.withLockedValue { $0 }
+    for group in groups where entries[group.id]?.isAbout(group) == false { entries[group.id] = Entry(group) }
+    return entries.mapValues { entry in
       var report = entry.report
       guard var replica = report.replica else { return report }
       replica.age += entry.asked?.elapsed ?? .zero
@@ -44,8 +63,10 @@ package final class ReplicaMonitor: Sendable {
     entries.withLockedValue { entries in
       let old = exchange(&entries, with: [:])
       for group in groups {
-        let isSame = old[group.id].map { $0.primary == group.primary && $0.standbyNode == group.standbyNode } == true
-        entries[group.id] = isSame ? old[group.id] : Entry(primary: group.primary, standbyNode: group.standbyNode)
+        var entry = old[group.id].flatMap { $0.isAbout(group) ? $0 : nil } ?? Entry(group)
+        if entry.formerStandby != group.formerStandby { entry.report.formerReplica = nil }
+        entry.formerStandby = group.formerStandby
+        entries[group.id] = entry
       }
     }
   }
@@ -58,6 +79,11 @@ package final class ReplicaMonitor: Sendable {
         if node == entry.primary {
           entry.report.problem = status?.problem.clipped(toBytes: 700) ?? ""
           entry.report.progress = status?.progress
+          entry.report.isOutOfRoom = status?.isOutOfRoom == true
+          entry.report.verification = status?.verification ?? ReplicaVerification()
+          entry.report.unwritableDataIDs = status?.unwritableDataIDs
+        } else if node == entry.formerStandby {
+          entry.report.formerReplica = status?.replica
         } else if node == entry.standbyNode {
           entry.report.replica = status?.replica
           entry.report.hasAnswered = true

@@ -57,7 +57,7 @@ package struct StandbyLoops: Sendable {
 
   /// - Returns: the nodes that did not answer.
   private func poll() async -> Set<NodeID> {
-    let asked = Set(groups.flatMap { [$0.primary, $0.standbyNode] }.compactMap(\.self))
+    let asked = Set(groups.flatMap { [$0.primary, $0.standbyNode, $0.formerStandby] }.compactMap(\.self))
     return await withTaskGroup(of: [NodeID].self) { group in
       for node in asked where store.view.featureLevel(of: node) >= .availability {
         group.addTask {
@@ -76,6 +76,8 @@ package struct StandbyLoops: Sendable {
 
   private func align(silent: Set<NodeID>) async throws {
     try await store.update(in: loops.term) {
+      let reports = monitor.reports(of: $0.view.standbyGroups, now: store.now())
+      try StandbyWatch(reports: reports, now: store.now()).apply(to: &$0)
       try StandbyPlanner(now: store.now(), silent: silent, newKey: sealer.newStandbyKey).align(&$0)
     }
   }

@@ -16,7 +16,7 @@ package struct StandbyStatus {
   package let placement: StandbyPlacement
   /// Nil on a follower.
   package let report: ReplicaReport?
-  /// Only one that has all of the group's present data.
+  /// Only one that has all of the group's present data, from after its writers were first healthy.
   package let replica: Replica?
   package private(set) var state = State.ok
   /// In Warren's own words, so an alert may carry it.
@@ -38,7 +38,7 @@ package struct StandbyStatus {
     self.report = report
     placement = StandbyPlacement(volumes, graph: graph, in: view)
     replica = report?.replica.flatMap {
-      $0.epoch == group.epoch && $0.dataIDs.isSuperset(of: volumes.map(\.dataID)) ? $0 : nil
+      $0.epoch == group.epoch && $0.dataIDs.isSuperset(of: volumes.map(\.dataID)) && group.isReady($0) ? $0 : nil
     }
     judge(in: view, now: now)
     failoverObstacle = obstacle(in: view)
@@ -56,7 +56,9 @@ package struct StandbyStatus {
     let absent = [group.primary, group.standbyNode].compactMap(\.self).first { !view.isReady($0) }
     var fault = absent.map { "node \($0) \(view.node($0) == nil ? "was removed" : "is down")" }
     fault = fault ?? view.node(group.primary)?.obstacleToStandbys
-    if fault == nil, report?.problem.isEmpty == false { fault = "the last copy failed" }
+    if fault == nil, report?.problem.isEmpty == false {
+      fault = report?.isOutOfRoom == true ? "a disk has no room for its copies" : "the last copy failed"
+    }
     if group.promotion != nil {
       state = .promoting
     } else if group.standbyNode.flatMap(view.node) == nil {
@@ -72,8 +74,20 @@ package struct StandbyStatus {
     } else if replica == nil {
       let isLate = report?.hasAnswered == true && now - group.meta.updatedAt > max(oldAfter, .seconds(900))
       state = isLate ? .missing : .pending
-      cause = report?.hasAnswered == true ? "the first copy is not complete yet" : "its node has not reported yet"
+      cause = reasonToWait(now: now)
     }
+  }
+
+  private func reasonToWait(now: Timestamp) -> String {
+    if group.readyGeneration == nil {
+      return "\(placement.startingWriter(now: now) ?? "a writer") has not been healthy yet"
+    }
+    guard report?.hasAnswered == true else { return "its node has not reported yet" }
+    guard let node = group.formerStandby, let former = report?.formerReplica, former.epoch == group.epoch else {
+      return "the first copy is not complete yet"
+    }
+    let age = DurationText.format(former.age)
+    return "the first copy is not complete yet; until then node \(node) keeps one of \(age) ago"
   }
 
   private func obstacle(in view: StoreView) -> String? {
@@ -82,7 +96,11 @@ package struct StandbyStatus {
       return nil
     }
     if let obstacle = placement.obstacle(on: node.id) ?? placement.shortage(on: node) { return obstacle }
-    return report?.imageProblem.isEmpty == false ? "node \(node.id) cannot get an image of its services" : nil
+    if report?.imageProblem.isEmpty == false { return "node \(node.id) cannot get an image of its services" }
+    if wantsAuto, let replica, !replica.isFenced || replica.generation != group.generation {
+      return "no copy has been made since its node confirmed its fence"
+    }
+    return placement.tie
   }
 
   package func wire(in view: StoreView) -> Warren_V1_StandbyStatus {
@@ -98,9 +116,11 @@ package struct StandbyStatus {
     message.reason = joined(cause, !areBothUp ? nil : report?.problem.isEmpty == false ? report?.problem : progress)
     message.policy = group.policy.wire
     message.volumes = view.volumes(of: group).map(\.name).sorted()
-    message.failoverObstacle = joined(failoverObstacle ?? placement.tie, report?.imageProblem)
+    message.failoverObstacle = joined(failoverObstacle, report?.imageProblem)
     if let failover = group.lastFailover { message.lastFailover = failover.wire }
+    if let report { message.verification = report.verification.wire }
     guard let replica else { return message }
+    message.sizeBytes = replica.sizeBytes
     message.age = replica.age.wire
     message.autoReady =
       group.policy.failover == .auto && failoverObstacle == nil && view.isReady(group.standbyNode) && replica.isFenced

@@ -28,6 +28,9 @@ struct CopyIndex: Sendable {
     }
   }
 
+  /// - Parameter path: of the copy's `data`.
+  static func file(ofCopyAt path: String) -> String { "\(path.dropLast(MirrorPass.topName.count))index" }
+
   func write(to file: String) throws {
     var words = [Self.format]
     for (inode, version) in versions where version != .unknown {

@@ -6,12 +6,15 @@ import SystemPackage
 struct CopyRoom {
   let bytes: Int
   let files: Int
+  private let freeBytes: Int
+  private let totalBytes: Int
 
   init(on descriptor: Int32) throws {
     var status = statvfs()
     try Errno.check(fstatvfs(descriptor, &status))
-    let reserve = min(Int(clamping: status.f_blocks &* status.f_frsize) / 20, 1 << 30)
-    bytes = max(Int(clamping: status.f_bavail &* status.f_frsize) - reserve, 0)
+    totalBytes = Int(clamping: status.f_blocks &* status.f_frsize)
+    freeBytes = Int(clamping: status.f_bavail &* status.f_frsize)
+    bytes = max(freeBytes - min(totalBytes / 20, 1 << 30), 0)
     // btrfs does not count inodes.
     files = status.f_files == 0 ? .max : max(Int(clamping: status.f_favail) - Int(status.f_files / 50), 0)
   }
@@ -19,6 +22,12 @@ struct CopyRoom {
   init(in directory: String) throws {
     let opened = try FileDescriptor.open(directory, .readOnly, options: .closeOnExec)
     self = try opened.closeAfter { try CopyRoom(on: opened.rawValue) }
+  }
+
+  /// A standby's copies stay on the disk, so each leaves as much room again as it takes, up to the limit below which
+  /// `DiskSpace` counts a disk as low.
+  func bytes(besideKeptCopyOf size: Int) -> Int {
+    min(bytes, max(freeBytes - min(size, totalBytes / 100 * 15, 10 << 30), 0))
   }
 
   func requireReserve() throws {

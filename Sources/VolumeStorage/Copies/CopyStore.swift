@@ -1,3 +1,4 @@
+import CLinux
 package import ClusterModel
 import FileCopy
 import Foundation
@@ -62,19 +63,36 @@ package final class CopyStore: Sendable {
 
   package func dataPath(of id: String) -> String? { try? directories.data(id) }
 
+  /// Whether the data's file system is read-only or has shut down. It writes nothing. False if that is not known.
+  package func isUnwritable(_ id: String, hostPath: String?) async -> Bool {
+    guard let path = hostPath ?? dataPath(of: id) else { return false }
+    let isUnwritable = try? await lookups.run("writes to \(path)", path) {
+      let isRefused = { (result: Int) in result < 0 && (errno == EROFS || errno == EIO) }
+      // After an error, ext4 no longer sets the read-only flag since Linux 6.6. It fails these other calls instead.
+      if isRefused(Int(access(path, W_OK))) || isRefused(getxattr(path, "user.warren", nil, 0)) { return true }
+      guard hostPath == nil else { return false }
+      let file = open("\(path)/../name", O_WRONLY | O_CLOEXEC)
+      defer { close(file) }
+      return isRefused(Int(file))
+    }
+    return isUnwritable == true
+  }
+
   /// Makes the copies show one moment. It calls `freeze` only if the originals keep changing.
   /// - Parameters:
   ///   - originals: by the id under which each copy is kept.
+  ///   - isOfStandby: see `CopyRoom.bytes(besideKeptCopyOf:)`.
   ///   - body: gets the path of each copy.
   package func withCopy<Value: Sendable>(
-    of originals: [String: OriginalData], freeze: Freeze, _ body: ([String: String]) async throws -> Value
+    of originals: [String: OriginalData], isOfStandby: Bool = false, freeze: Freeze,
+    _ body: ([String: String]) async throws -> Value
   ) async throws -> Value {
     var claims: [String: CopyClaim] = [:]
     // In one order, so that two groups cannot wait for each other.
     for id in originals.keys.sorted() { claims[id] = try await claim("\(try directories.path(id)).copy") }
     defer { withExtendedLifetime(claims) {} }
     do {
-      try await update(originals, in: claims, freeze: freeze)
+      try await update(originals, in: claims, isOfStandby: isOfStandby, freeze: freeze)
     } catch let error as WarrenError where error.code == .resourceExhausted {
       for claim in claims.values { _ = try? await directories.discard(claim.path) }
       throw error
@@ -102,7 +120,7 @@ package final class CopyStore: Sendable {
     for path in originals.keys.sorted() { claims.append(try await claim(path)) }
     try await ThreadCancellation.run { [claims, trust] cancellation in
       let members = claims.compactMap { claim in originals[claim.path].map { KeptCopy(of: $0, claim: claim) } }
-      try GroupCopy(members, cancellation).updated(trust: trust, cancellation).saveIndexes()
+      try GroupCopy(members, isOfStandby: true, cancellation).updated(trust: trust, cancellation).saveIndexes()
     }
   }
 
@@ -153,6 +171,15 @@ package final class CopyStore: Sendable {
     }
   }
 
+  /// Removes the copies of this data that are not in use, also pinned ones.
+  package func removeIdle(of ids: Set<String>) async throws {
+    for id in ids.flatMap({ [$0, $0 + Self.secondSuffix] }) {
+      guard let claim = claimIfIdle("\(try directories.path(id)).copy") else { continue }
+      defer { withExtendedLifetime(claim) {} }
+      try await directories.discard(claim.path)
+    }
+  }
+
   private var hasRoom: Bool { ((try? CopyRoom(in: directories.root))?.bytes ?? 0) > 0 }
 
   private func isInUse(_ id: String) -> Bool { claimed.withLock { $0.contains("\(directories.root)/\(id).copy") } }
@@ -167,11 +194,11 @@ package final class CopyStore: Sendable {
   }
 
   private func update(
-    _ originals: [String: OriginalData], in claims: [String: CopyClaim], freeze: Freeze
+    _ originals: [String: OriginalData], in claims: [String: CopyClaim], isOfStandby: Bool, freeze: Freeze
   ) async throws {
     var group = try await ThreadCancellation.run { cancellation in
       let members = originals.compactMap { id, original in claims[id].map { KeptCopy(of: original, claim: $0) } }
-      return try GroupCopy(members.sorted(on: \.original.name), cancellation)
+      return try GroupCopy(members.sorted(on: \.original.name), isOfStandby: isOfStandby, cancellation)
     }
     var last: Duration?
     for _ in 0..<Self.mostLivePasses where group.wasBehind {

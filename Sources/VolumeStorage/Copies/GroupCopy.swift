@@ -6,18 +6,20 @@ struct GroupCopy: Sendable {
   /// Whether the last update found anything to do.
   private(set) var wasBehind = true
 
+  /// - Parameter isOfStandby: it leaves more room.
   /// - Throws: `resourceExhausted` unless all of them fit.
-  init(_ members: [KeptCopy], _ cancellation: ThreadCancellation) throws {
+  init(_ members: [KeptCopy], isOfStandby: Bool, _ cancellation: ThreadCancellation) throws {
     self.members = members
     guard let first = members.first else { return }
     let growth = try members.map { try $0.growth(cancellation) }
     let bytes = growth.map(\.bytes).reduce(0, &+)
     let files = growth.map(\.files).reduce(0, +)
     let room = try CopyRoom(in: first.claim.path)
-    if bytes <= room.bytes, files <= room.files { return }
+    let spare = room.bytes(besideKeptCopyOf: isOfStandby ? growth.map(\.totalBytes).reduce(0, &+) : 0)
+    if bytes <= spare, files <= room.files { return }
     let lack =
-      bytes > room.bytes
-      ? "\(ByteCount.text(Int64(bytes))), and the node's disk can spare \(ByteCount.text(Int64(room.bytes)))"
+      bytes > spare
+      ? "\(ByteCount.text(Int64(bytes))), and the node's disk can spare \(ByteCount.text(Int64(spare)))"
       : "\(files) inodes, and the node's disk can spare \(room.files)"
     let names = members.map(\.original.name).joined(separator: ", ")
     throw WarrenError(.resourceExhausted, "no room for a copy of \(names): it needs \(lack)")

@@ -13,6 +13,8 @@ struct KeptCopy: Sendable {
   struct Growth {
     var bytes: Int
     var files: Int
+    /// Of the whole copy, without what it shares with the original.
+    var totalBytes: Int
   }
 
   let original: OriginalData
@@ -38,7 +40,7 @@ struct KeptCopy: Sendable {
       let present = try TreeUsage(of: try directory.entry(MirrorPass.topName), forbidding: own, cancellation)
       return Growth(
         bytes: max(wanted.bytes(exceptOn: shared) - present.bytes(exceptOn: nil), 0),
-        files: max(wanted.files - present.files, 0))
+        files: max(wanted.files - present.files, 0), totalBytes: wanted.bytes(exceptOn: shared))
     } catch let error as Errno { throw failure(error, at: []) }
   }
 

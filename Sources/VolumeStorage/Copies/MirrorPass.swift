@@ -9,8 +9,6 @@ import SystemPackage
 /// container cannot lead the walk out of its data.
 struct MirrorPass {
   static let topName = RawPath("data".utf8)
-  /// A restore stages its files beside the data that they replace.
-  private static let stagingPrefix = RawPath(".warren-restore-".utf8)
 
   private struct FirstLink {
     var path: [RawPath]
@@ -42,8 +40,9 @@ struct MirrorPass {
     self.beforeFirstChange = beforeFirstChange
   }
 
+  /// A restore stages its files beside the data that they replace.
   static func copiedNames(in directory: Inode) throws -> Set<RawPath> {
-    Set(try directory.names().filter { !$0.starts(with: stagingPrefix) })
+    Set(try directory.names().filter { !StagedPath.isStaging($0) })
   }
 
   mutating func run(from original: Inode) throws {

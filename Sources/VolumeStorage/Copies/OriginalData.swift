@@ -14,7 +14,7 @@ package struct OriginalData: Sendable {
   package let path: String
   /// As the user gave it; nil for a directory of Warren's.
   package private(set) var hostPath: String?
-  /// Differs when a user's directory was made anew. Nil for a file, since programs save those by replacing them.
+  /// Differs when the directory was made anew. Nil for a file, since programs save those by replacing them.
   package private(set) var identity: String?
 
   /// Blocks.
@@ -28,6 +28,7 @@ package struct OriginalData: Sendable {
     }
     guard hostPath != nil else {
       path = real
+      identity = Self.identity(of: real)
       return
     }
     let notes = PathNotes(directories: directories).all()
@@ -38,10 +39,14 @@ package struct OriginalData: Sendable {
       throw WarrenError(.dataLoss, "\(given) had data and is empty; its disk may not be mounted at \(point); mount it")
     }
     try InnerMounts(of: id, in: directories).check(below: path)
-    // A new directory may get the inode of a deleted one. Device numbers may change with a boot.
-    if let stamp = try? FileStamp(try open()), stamp.type == S_IFDIR {
-      identity = "\(stamp.inode) \(clinux_birth(path))"
-    }
+    identity = Self.identity(of: path)
+  }
+
+  /// A new directory may get the inode of a deleted one. Device numbers may change with a boot.
+  private static func identity(of path: String) -> String? {
+    var status = stat()
+    guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR else { return nil }
+    return "\(status.st_ino) \(clinux_birth(path))"
   }
 
   /// A copy or a replica, which no container can reach.

@@ -35,7 +35,9 @@ package struct ReplicaContents: Codable, Equatable, Sendable {
   func replaced(by next: ReplicaContents) -> ReplicaContents {
     var rest = self
     rest.members = members.filter { id, old in
-      old.sizeBytes != nil && (next.members[id] == nil || next.members[id]?.identity != old.identity)
+      guard let new = next.members[id], old.sizeBytes != nil else { return old.sizeBytes != nil }
+      // Warren 0.3.0 sent no identity for a volume's own directory.
+      return new.identity != old.identity && (old.identity != nil || old.baseName != "data")
     }
     return rest
   }

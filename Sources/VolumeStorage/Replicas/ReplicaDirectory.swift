@@ -9,6 +9,7 @@ import SystemPackage
 ///     GROUP.replica/promoted.json     the manifest of the last promotion
 ///     GROUP.replica/incoming/ID/data
 ///     GROUP.replica/spare/ID/data
+///     GROUP.replica/checked           a `SentIndex` of the entries that were found equal in both trees
 ///     GROUP.replica/ID.json           the volume's `sent.json`
 ///
 /// A tree leaves the manifest before it is written to, and enters it after it is on the disk.
@@ -16,6 +17,7 @@ package struct ReplicaDirectory: Sendable {
   let path: String
   let directories: VolumeDirectories
   let copies: CopyStore
+  let room: StandbyRoom
 
   var manifestFile: String { "\(path)/manifest.json" }
 
@@ -45,34 +47,60 @@ package struct ReplicaDirectory: Sendable {
     guard keepsCopy, let copy = manifest.copy, !copy.trees.contains(.spare) else { return manifest.token }
     try await save(manifest)
     try await makeSpare(of: copy.contents)
+    try await checkSpare(of: copy.contents)
     manifest.copy?.trees.append(.spare)
     try await save(manifest)
     return manifest.token
   }
 
-  /// - Parameter group: the data ids of all members. Other directories are removed.
+  /// - Parameters:
+  ///   - group: the data ids of all members. Other directories are removed.
+  ///   - seeds: by data id, for the members that this node may have had before.
   package func incomingTree(
-    of id: String, name: String, sizeBytes: Int64, group: Set<String>
+    of id: String, name: String, sizeBytes: Int64, group: Set<String>, seeds: [String: ReplicaSeed]
   ) async throws -> IncomingTree {
     var manifest = manifest
     manifest.copy?.trees.removeAll { $0 == .incoming }
     if manifest.copy?.trees.isEmpty == true { manifest.copy = nil }
     try await save(manifest)
+    // Where the earlier replica has the data, that is taken over. It fails if the new id has a tree already.
+    for (id, seed) in seeds {
+      rename(try directory(of: seed.dataID, in: .incoming), try directory(of: id, in: .incoming))
+    }
     try await prune(.incoming, keeping: group)
     let directory = try directory(of: id, in: .incoming)
     try Self.makeDirectory(directory)
+    if let seed = seeds[id], type(of: id, in: .incoming) == nil { try await fill(directory, from: seed) }
     let tree = OriginalData(ownPath: directory, name: name)
     let present = try await ThreadCancellation.run {
       try TreeUsage(of: try tree.open(), forbidding: FileStamp.Version.unknown.identity, $0).bytes(exceptOn: nil)
     }
     let needed = max(sizeBytes, 0) - Int64(present)
-    let room = Int64(try CopyRoom(in: directory).bytes)
+    let room = try room.bytes(besideCopyOf: manifest.copy?.replica(at: .now).sizeBytes ?? 0)
     if needed <= room { return IncomingTree(tree) }
     let advice = await directories.trash.advice() ?? "free some space or choose another node"
     throw WarrenError(
       .resourceExhausted,
       "no room for \(name): it needs \(ByteCount.text(needed)), and the disk is full after \(ByteCount.text(room)); "
         + advice)
+  }
+
+  /// The size of the data while both trees take room; nil when one of them is empty.
+  package var doubledBytes: Int64? {
+    let isDoubled = ReplicaManifest.Tree.allCases.allSatisfy { !VolumeDirectories.names(in: "\(path)/\($0)").isEmpty }
+    return isDoubled ? replica(at: .now)?.sizeBytes : nil
+  }
+
+  /// Frees the room of one tree. The replica stays whole.
+  package func removeSecondTree() async throws {
+    try await finishPromotion()
+    var manifest = manifest
+    guard let trees = manifest.copy?.trees else { return }
+    let isSpareKept = !trees.contains(.incoming)
+    manifest.copy?.trees = [isSpareKept ? .spare : .incoming]
+    if isSpareKept { manifest.token = nil }
+    try await save(manifest)
+    try await prune(isSpareKept ? .incoming : .spare, keeping: [])
   }
 
   package func setSyncBase(_ base: FileTree, of id: String) async throws {
@@ -163,7 +191,7 @@ package struct ReplicaDirectory: Sendable {
   }
 
   /// Nil unless it is a directory or a regular file. A link would let a container mount any path of this node.
-  private func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
+  func type(of id: String, in tree: ReplicaManifest.Tree) -> UInt32? {
     guard let parent = try? Inode(open(try directory(of: id, in: tree), Inode.pathOnly | O_CLOEXEC)),
       let type = try? FileStamp(MirrorPass.topName, in: parent)?.type
     else { return nil }

@@ -4,38 +4,63 @@ import Foundation
 import Synchronization
 import SystemPackage
 
-/// What a node keeps for standbys and moves: replicas (`GROUP.replica/`), and what it has sent (`GROUP.sent`).
+/// What a node keeps for standbys and moves: replicas (`GROUP.replica/`), and what it has sent (`GROUP.sent`) and
+/// verified (`GROUP.verified`).
 ///
 /// Replicas are beside the volumes, so that a promotion is a rename.
 package final class ReplicaStore: Sendable {
+  private static let sent = ".sent"
+  private static let verified = ".verified"
+
   private let directories: VolumeDirectories
-  private let copies: CopyStore
+  package let copies: CopyStore
+  private let room: StandbyRoom
   /// The indexes that a full disk did not take. That is when a volume has to move.
   private let unsaved = Mutex<[String: SentIndex]>([:])
 
   package init(directories: VolumeDirectories, copies: CopyStore) {
     self.directories = directories
     self.copies = copies
+    room = StandbyRoom(root: directories.root)
   }
 
   package var replicaGroups: [String] { VolumeDirectories.ids(in: directories.root, suffix: ".replica") }
 
   package func directory(of group: String) throws -> ReplicaDirectory {
-    ReplicaDirectory(path: "\(try directories.path(group)).replica", directories: directories, copies: copies)
+    ReplicaDirectory(
+      path: "\(try directories.path(group)).replica", directories: directories, copies: copies, room: room)
+  }
+
+  /// Whether a second copy of this much data has to go, so that the services keep their room and `extraBytes` fit.
+  package func isShort(withCopyOf size: Int64, extraBytes: Int64) -> Bool {
+    (try? room.bytes(besideCopyOf: size)).map { $0 <= extraBytes } ?? false
+  }
+
+  /// A log that is missing, damaged or about another replica reads as a new one.
+  package func verificationLog(of group: String, subject: String) -> VerificationLog {
+    let log = (try? file(of: group, Self.verified)).flatMap(VerificationLog.decoded)
+    return log.flatMap { $0.subject == subject ? $0 : nil } ?? VerificationLog(subject: subject)
+  }
+
+  /// After a failure the next daemon only repeats some work.
+  package func save(_ log: VerificationLog, of group: String) async {
+    try? await BlockingExecutor.run {
+      try replaceFile(try file(of: group, Self.verified), with: JSONEncoder().encode(log))
+    }
   }
 
   package func syncBase(of id: String) -> FileTree? { try? directories.syncBase(of: id) }
 
   /// The fingerprints of the files that a receiver with this token has.
   package func sent(of group: String, token: UInt64?) async throws -> Set<UInt64> {
-    let file = try indexFile(of: group)
+    let file = try file(of: group, Self.sent)
     let index = try await onOwnThread { self.unsaved.withLock { $0[group] } ?? SentIndex(file: file) }
     guard let index, let token, index.tokens.contains(token) else { return [] }
     return index.fingerprints
   }
 
   package func save(_ index: SentIndex, of group: String) async throws {
-    let file = try indexFile(of: group)
+    let file = try file(of: group, Self.sent)
     try await BlockingExecutor.run {
       let isSaved = (try? index.write(to: file)) != nil
       if !isSaved { unlink(file) }
@@ -45,8 +70,10 @@ package final class ReplicaStore: Sendable {
 
   package func removeIndexes(keeping kept: Set<String>) {
     unsaved.withLock { $0 = $0.filter { kept.contains($0.key) } }
-    for group in VolumeDirectories.ids(in: directories.root, suffix: ".sent") where !kept.contains(group) {
-      if let file = try? indexFile(of: group) { unlink(file) }
+    for suffix in [Self.sent, Self.verified] {
+      for group in VolumeDirectories.ids(in: directories.root, suffix: suffix) where !kept.contains(group) {
+        if let file = try? file(of: group, suffix) { unlink(file) }
+      }
     }
   }
 
@@ -61,5 +88,5 @@ package final class ReplicaStore: Sendable {
     return WarrenError(.failedPrecondition, "cannot use \(directories.root); \(reason); check that disk")
   }
 
-  private func indexFile(of group: String) throws -> String { "\(try directories.path(group)).sent" }
+  private func file(of group: String, _ suffix: String) throws -> String { try directories.path(group) + suffix }
 }

@@ -41,13 +41,16 @@ package struct Rsync: Codable, Equatable, Sendable {
 
   /// - Parameters:
   ///   - mayChange: the tree is in use, so files may vanish or shrink.
+  ///   - bandwidth: in bytes per second.
   ///   - progress: gets the bytes of the changed files that are done.
   /// - Returns: false when some files could not be sent.
   package func send(
-    _ tree: OriginalData, over socket: Int32, mayChange: Bool, progress: @Sendable (Int64) async throws -> Void
+    _ tree: OriginalData, over socket: Int32, mayChange: Bool, bandwidth: Int64?,
+    progress: @Sendable (Int64) async throws -> Void
   ) async throws -> Bool {
+    let limit = bandwidth.map { ["--bwlimit=\($0 >> 10)"] } ?? []
     let own = ["--info=progress2", "--no-human-readable", "--blocking-io", "--rsh=\(Self.remoteShell)"]
-    let arguments = options + own + ["/volume/data", "peer:/volume/"]
+    let arguments = options + limit + own + ["/volume/data", "peer:/volume/"]
     return try await run(.sender, arguments, in: tree, over: socket, mayChange: mayChange, progress: progress)
   }
 

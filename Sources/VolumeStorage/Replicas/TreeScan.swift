@@ -2,13 +2,30 @@ import CLinux
 import ClusterModel
 import Crypto
 import FileCopy
-import Foundation
+package import Foundation
 import SystemPackage
 
 /// Finds the files of a tree that may differ from what was last sent.
 ///
 /// rsync compares sizes and mtimes, which a writer can keep. A fingerprint covers a file's path, inode and ctime.
 package struct TreeScan: Sendable {
+  /// An entry whose digests have to agree.
+  package struct Check: Sendable {
+    package let path: Data
+    package let fingerprint: UInt64
+    let isChanged: Bool
+    let isInSlice: Bool
+  }
+
+  /// Entries that are compared in the same way.
+  package struct Batch: Sendable {
+    package let checks: [Check]
+    package let request: DigestRequest
+    /// They are as in the last copy, so the replica's spare tree has them too.
+    package let isUnchanged: Bool
+  }
+
+  private static let batchSize = 2000
   /// Longer than a tick of the kernel's clock. A copy that is older than this has settled.
   package static let copySettleTime = Duration.milliseconds(30)
   private static let settleTime = Duration.seconds(2)
@@ -25,15 +42,19 @@ package struct TreeScan: Sendable {
   private let id: String
   private let isLive: Bool
   private let sent: Set<UInt64>
+  private let slice: Range<Double>?
+  private var checks: [Check] = []
   private var linkGroups: [FileStamp.Identity: Int] = [:]
   private var liveTrust = StampTrust(settleTime: settleTime)
 
-  /// - Parameter isLive: the tree is the data itself, and not a copy that only Warren writes.
+  /// - Parameters:
+  ///   - isLive: the tree is the data itself, and not a copy that only Warren writes.
+  ///   - slice: see `VerificationLog`.
   package static func run(
-    on tree: OriginalData, id: String, isLive: Bool, sent: Set<UInt64>
+    on tree: OriginalData, id: String, isLive: Bool, sent: Set<UInt64>, slice: Range<Double>? = nil
   ) async throws -> TreeScan {
     try await ThreadCancellation.run { cancellation in
-      var scan = TreeScan(id: id, isLive: isLive, sent: sent)
+      var scan = TreeScan(id: id, isLive: isLive, sent: sent, slice: slice)
       do { try scan.add(try tree.open(), at: [MirrorPass.topName], cancellation) } catch let error as Errno {
         throw WarrenError(.failedPrecondition, "cannot read \(tree.name); \(error); check \(tree.path)")
       }
@@ -49,6 +70,23 @@ package struct TreeScan: Sendable {
     return scan
   }
 
+  /// The entries that have changed, and those of the slice.
+  /// - Parameters:
+  ///   - isIdle: nothing waits for the slice.
+  ///   - mayChange: leaves out the entries that will count as changed again anyway.
+  package func batches(isIdle: Bool = false, mayChange: Bool = false) -> [Batch] {
+    let wanted = checks.filter { !mayChange || fingerprints.contains($0.fingerprint) }
+    return Dictionary(grouping: wanted) { [$0.isChanged, $0.isInSlice] }.values.flatMap { alike in
+      stride(from: 0, to: alike.count, by: Self.batchSize).map { start in
+        let checks = Array(alike[start...].prefix(Self.batchSize))
+        let first = alike[0]
+        let request = DigestRequest(
+          paths: checks.map(\.path), readsDisk: first.isInSlice, isIdle: isIdle && !first.isChanged)
+        return Batch(checks: checks, request: request, isUnchanged: !first.isChanged)
+      }
+    }
+  }
+
   private mutating func add(_ entry: Inode, at names: [RawPath], _ cancellation: ThreadCancellation) throws {
     try cancellation.check()
     let now = Int(clinux_realtime())
@@ -58,6 +96,10 @@ package struct TreeScan: Sendable {
     let isSent = sent.contains(fingerprint)
     if try isSent || isTrusted(entry, stamp, at: now) { fingerprints.insert(fingerprint) }
     if !isSent { isChanged = true }
+    let isInSlice = slice?.contains(Self.position(of: path)) == true
+    if !isSent || isInSlice {
+      checks.append(Check(path: path, fingerprint: fingerprint, isChanged: !isSent, isInSlice: isInSlice))
+    }
     guard stamp.type == S_IFDIR else { return list(stamp, at: path, isChanged: !isSent) }
     if names.count > Inode.mostDepth { throw Errno.fileNameTooLong }
     for name in try entry.names() {
@@ -84,6 +126,10 @@ package struct TreeScan: Sendable {
     if isLive { return try liveTrust.settle(entry, stamp, at: now) }
     let mayCountSeconds = stamp.version.changed % 1_000_000_000 == 0
     return stamp.age(at: now) >= (mayCountSeconds ? Self.settleTime : Self.copySettleTime)
+  }
+
+  private static func position(of path: Data) -> Double {
+    Double(SHA256.hash(data: path).withUnsafeBytes { $0.loadUnaligned(as: UInt32.self) }) / 0x1p32
   }
 
   private func fingerprint(of path: Data, _ version: FileStamp.Version) -> UInt64 {

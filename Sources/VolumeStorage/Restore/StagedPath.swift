@@ -14,6 +14,11 @@ import SystemPackage
 struct StagedPath: Codable, Sendable {
   static let prefix = ".warren-restore-"
 
+  /// Only with a whole id, since a user's file may have the prefix.
+  static func isStaging(_ name: RawPath) -> Bool {
+    name.count == prefix.utf8.count + VolumeID.randomLength && name.starts(with: prefix.utf8)
+  }
+
   let id: String
   /// Without symbolic links.
   let path: String
@@ -72,7 +77,7 @@ struct StagedPath: Codable, Sendable {
 
   /// Those that hold data, as C strings: a name need not be UTF-8.
   static func entries(of path: String) throws -> [[CChar]] {
-    try Inode.names(in: path).filter { $0.text != "lost+found" && !$0.text.hasPrefix(prefix) }.map(\.cString)
+    try Inode.names(in: path).filter { $0.text != "lost+found" && !isStaging($0) }.map(\.cString)
   }
 
   /// The owner, the mode and the extended attributes.

@@ -38,6 +38,9 @@ extension ReplicaStatus {
       progress = Progress(doneBytes: wire.progress.doneBytes, totalBytes: wire.progress.totalBytes)
     }
     frozenFor = Duration(wire: wire.frozenFor)
+    isOutOfRoom = wire.outOfRoom
+    verification = ReplicaVerification(wire: wire.verification)
+    unwritableDataIDs = Set(wire.unwritableDataIds)
   }
 
   package var wire: Warren_V1_ReplicaStatus {
@@ -50,6 +53,26 @@ extension ReplicaStatus {
         $0.progress.totalBytes = progress.totalBytes
       }
       $0.frozenFor = frozenFor.wire
+      $0.outOfRoom = isOutOfRoom
+      $0.verification = verification.wire
+      $0.unwritableDataIds = unwritableDataIDs.sorted()
+    }
+  }
+}
+
+extension ReplicaVerification {
+  package init(wire: Warren_V1_StandbyVerification) {
+    self.init()
+    if wire.hasVerifiedAt { verifiedAt = Timestamp(wire: wire.verifiedAt) }
+    differences = wire.differences.prefix(Self.mostDifferences).map { $0.clipped(toBytes: 1024) }
+    differenceCount = Int(wire.differenceCount)
+  }
+
+  package var wire: Warren_V1_StandbyVerification {
+    .with {
+      if let verifiedAt { $0.verifiedAt = verifiedAt.wire }
+      $0.differences = differences
+      $0.differenceCount = UInt32(clamping: differenceCount)
     }
   }
 }
@@ -57,6 +80,7 @@ extension ReplicaStatus {
 extension ReplicaSync {
   package init(wire: Warren_V1_ReplicaSync) {
     self.init(group: wire.groupID, generation: wire.generation, isFinal: wire.isFinal)
+    verifies = wire.verify
   }
 
   package var wire: Warren_V1_ReplicaSync {
@@ -64,6 +88,7 @@ extension ReplicaSync {
       $0.groupID = group
       $0.generation = generation
       $0.isFinal = isFinal
+      $0.verify = verifies
     }
   }
 }

@@ -11,6 +11,7 @@ extension StandbyPolicy {
     failover = try Failover(wire: wire.failover, default: base.failover, field: "StandbyPolicy.failover")
     if wire.hasMaxLoss { maxLoss = Duration(wire: wire.maxLoss) }
     if wire.hasMaxFreeze { maxFreeze = Duration(wire: wire.maxFreeze) }
+    if wire.hasBandwidth { bandwidth = wire.bandwidth == 0 ? nil : wire.bandwidth }
   }
 
   package var wire: Warren_V1_StandbyPolicy {
@@ -20,6 +21,7 @@ extension StandbyPolicy {
       $0.failover = Warren_V1_FailoverMode(failover)
       $0.maxLoss = maxLoss.wire
       $0.maxFreeze = maxFreeze.wire
+      if let bandwidth { $0.bandwidth = bandwidth }
     }
   }
 }
@@ -37,6 +39,10 @@ extension StandbyGroup {
     if wire.hasPromotionID { promotion = Promotion(operation: Identifier(wire.promotionID)) }
     if wire.hasLastFailover { lastFailover = Failover(wire: wire.lastFailover) }
     if wire.hasMoveID { move = Identifier(wire.moveID) }
+    if wire.hasFormerStandbyNodeID { formerStandby = NodeID(wire.formerStandbyNodeID) }
+    for (volume, dataID) in wire.formerMembers { formerMembers[VolumeID(volume)] = dataID }
+    readyGeneration = wire.awaitsWriters ? nil : wire.readyGeneration
+    fault = PrimaryFault(wire: wire.fault)
     unknown = UnknownFields(of: wire)
   }
 
@@ -54,7 +60,27 @@ extension StandbyGroup {
       if let promotion { $0.promotionID = promotion.operation.rawValue }
       if let lastFailover { $0.lastFailover = lastFailover.wire }
       if let move { $0.moveID = move.rawValue }
+      if let formerStandby { $0.formerStandbyNodeID = formerStandby.rawValue }
+      for (volume, dataID) in formerMembers { $0.formerMembers[volume.rawValue] = dataID }
+      $0.awaitsWriters = readyGeneration == nil
+      $0.readyGeneration = readyGeneration ?? 0
+      if let fault { $0.fault = fault.wire }
       $0.restore(unknown)
+    }
+  }
+}
+
+extension PrimaryFault {
+  /// Nil also for a kind that this version does not know. The leader finds faults anew.
+  init?(wire: Warren_V1_PrimaryFault) {
+    guard let kind = Kind(rawValue: UInt8(clamping: wire.kind.rawValue)) else { return nil }
+    self.init(kind, since: Timestamp(wire: wire.since))
+  }
+
+  var wire: Warren_V1_PrimaryFault {
+    .with {
+      $0.kind = .init(rawValue: Int(kind.rawValue)) ?? .unspecified
+      $0.since = since.wire
     }
   }
 }

@@ -675,6 +675,11 @@ package nonisolated struct Warren_V1_StartFailoverResponse: Sendable {
   /// the old writer stops by itself if its node is only cut off
   package var fenced: Bool = false
 
+  /// why a node that is up cannot serve the data
+  package var primaryFault: String = String()
+
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1518,7 +1523,7 @@ nonisolated extension Warren_V1_StartFailoverRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartFailoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}failover\0\u{1}volumes\0\u{3}from_node_id\0\u{3}to_node_id\0\u{1}age\0\u{1}fenced\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operation\0\u{1}failover\0\u{1}volumes\0\u{3}from_node_id\0\u{3}to_node_id\0\u{1}age\0\u{1}fenced\0\u{3}primary_fault\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1533,6 +1538,8 @@ nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, Sw
       case 5: try { try decoder.decodeSingularStringField(value: &self.toNodeID) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._age) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.fenced) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.primaryFault) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -1564,6 +1571,12 @@ nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, Sw
     if self.fenced != false {
       try visitor.visitSingularBoolField(value: self.fenced, fieldNumber: 7)
     }
+    if !self.primaryFault.isEmpty {
+      try visitor.visitSingularStringField(value: self.primaryFault, fieldNumber: 8)
+    }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1575,6 +1588,8 @@ nonisolated extension Warren_V1_StartFailoverResponse: SwiftProtobuf.Message, Sw
     if lhs.toNodeID != rhs.toNodeID {return false}
     if lhs._age != rhs._age {return false}
     if lhs.fenced != rhs.fenced {return false}
+    if lhs.primaryFault != rhs.primaryFault {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

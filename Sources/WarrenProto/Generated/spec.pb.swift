@@ -1550,6 +1550,16 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
   package mutating func clearMaxFreeze() {self._maxFreeze = nil}
 
+  /// bytes per second; 0 = no limit. Needs feature level 11.
+  package var bandwidth: Int64 {
+    get {_bandwidth ?? 0}
+    set {_bandwidth = newValue}
+  }
+  /// Returns true if `bandwidth` has been explicitly set.
+  package var hasBandwidth: Bool {self._bandwidth != nil}
+  /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
+  package mutating func clearBandwidth() {self._bandwidth = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1558,6 +1568,7 @@ package nonisolated struct Warren_V1_StandbyPolicy: Sendable {
   fileprivate var _interval: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxLoss: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _bandwidth: Int64? = nil
 }
 
 package nonisolated struct Warren_V1_BackupPolicy: Sendable {
@@ -3443,7 +3454,7 @@ nonisolated extension Warren_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}interval\0\u{1}failover\0\u{3}max_loss\0\u{3}max_freeze\0\u{1}bandwidth\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3456,6 +3467,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeSingularEnumField(value: &self.failover) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._maxLoss) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._bandwidth) }()
       default: break
       }
     }
@@ -3481,6 +3493,9 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._maxFreeze {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._bandwidth {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3490,6 +3505,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
     if lhs.failover != rhs.failover {return false}
     if lhs._maxLoss != rhs._maxLoss {return false}
     if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs._bandwidth != rhs._bandwidth {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

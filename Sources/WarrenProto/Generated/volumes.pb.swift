@@ -547,11 +547,182 @@ package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
   /// Clears the value of `moveID`. Subsequent reads from it will return its default value.
   package mutating func clearMoveID() {_uniqueStorage()._moveID = nil}
 
+  /// keeps its copy until the standby's node has a whole one
+  package var formerStandbyNodeID: String {
+    get {_storage._formerStandbyNodeID ?? String()}
+    set {_uniqueStorage()._formerStandbyNodeID = newValue}
+  }
+  /// Returns true if `formerStandbyNodeID` has been explicitly set.
+  package var hasFormerStandbyNodeID: Bool {_storage._formerStandbyNodeID != nil}
+  /// Clears the value of `formerStandbyNodeID`. Subsequent reads from it will return its default value.
+  package mutating func clearFormerStandbyNodeID() {_uniqueStorage()._formerStandbyNodeID = nil}
+
+  /// the data ids before the primary changed
+  package var formerMembers: Dictionary<String,String> {
+    get {_storage._formerMembers}
+    set {_uniqueStorage()._formerMembers = newValue}
+  }
+
+  /// its writers have not been healthy yet
+  package var awaitsWriters: Bool {
+    get {_storage._awaitsWriters}
+    set {_uniqueStorage()._awaitsWriters = newValue}
+  }
+
+  /// copies of earlier generations are from before that
+  package var readyGeneration: UInt64 {
+    get {_storage._readyGeneration}
+    set {_uniqueStorage()._readyGeneration = newValue}
+  }
+
+  package var fault: Warren_V1_PrimaryFault {
+    get {_storage._fault ?? Warren_V1_PrimaryFault()}
+    set {_uniqueStorage()._fault = newValue}
+  }
+  /// Returns true if `fault` has been explicitly set.
+  package var hasFault: Bool {_storage._fault != nil}
+  /// Clears the value of `fault`. Subsequent reads from it will return its default value.
+  package mutating func clearFault() {_uniqueStorage()._fault = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Why the node with the data cannot serve it, although its daemon is heard.
+package nonisolated struct Warren_V1_PrimaryFault: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: Warren_V1_PrimaryFault.Kind = .unspecified
+
+  package var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  package var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  package mutating func clearSince() {self._since = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case unspecified // = 0
+    case disk // = 1
+    case runtime // = 2
+    case mesh // = 3
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .unspecified
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .disk
+      case 2: self = .runtime
+      case 3: self = .mesh
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .disk: return 1
+      case .runtime: return 2
+      case .mesh: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Warren_V1_PrimaryFault.Kind] = [
+      .unspecified,
+      .disk,
+      .runtime,
+      .mesh,
+    ]
+
+  }
+
+  package init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// What the comparisons of a standby with its data have found.
+package nonisolated struct Warren_V1_StandbyVerification: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the start of the last full comparison that found no difference
+  package var verifiedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_verifiedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_verifiedAt = newValue}
+  }
+  /// Returns true if `verifiedAt` has been explicitly set.
+  package var hasVerifiedAt: Bool {self._verifiedAt != nil}
+  /// Clears the value of `verifiedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearVerifiedAt() {self._verifiedAt = nil}
+
+  /// some of the files that have differed since
+  package var differences: [String] = []
+
+  package var differenceCount: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _verifiedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_VerifyVolumeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// or a name
+  package var id: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_VerifyVolumeProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// all that are copied together
+  package var volumes: [String] = []
+
+  package var standbyNodeID: String = String()
+
+  /// in the last message only
+  package var verification: Warren_V1_StandbyVerification {
+    get {_verification ?? Warren_V1_StandbyVerification()}
+    set {_verification = newValue}
+  }
+  /// Returns true if `verification` has been explicitly set.
+  package var hasVerification: Bool {self._verification != nil}
+  /// Clears the value of `verification`. Subsequent reads from it will return its default value.
+  package mutating func clearVerification() {self._verification = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _verification: Warren_V1_StandbyVerification? = nil
 }
 
 package nonisolated struct Warren_V1_FailoverRecord: Sendable {
@@ -693,6 +864,21 @@ package nonisolated struct Warren_V1_StandbyStatus: @unchecked Sendable {
   package var hasLastFailover: Bool {_storage._lastFailover != nil}
   /// Clears the value of `lastFailover`. Subsequent reads from it will return its default value.
   package mutating func clearLastFailover() {_uniqueStorage()._lastFailover = nil}
+
+  package var verification: Warren_V1_StandbyVerification {
+    get {_storage._verification ?? Warren_V1_StandbyVerification()}
+    set {_uniqueStorage()._verification = newValue}
+  }
+  /// Returns true if `verification` has been explicitly set.
+  package var hasVerification: Bool {_storage._verification != nil}
+  /// Clears the value of `verification`. Subsequent reads from it will return its default value.
+  package mutating func clearVerification() {_uniqueStorage()._verification = nil}
+
+  /// of the copy
+  package var sizeBytes: Int64 {
+    get {_storage._sizeBytes}
+    set {_uniqueStorage()._sizeBytes = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1845,7 +2031,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1860,6 +2046,11 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
     var _promotionID: String? = nil
     var _lastFailover: Warren_V1_FailoverRecord? = nil
     var _moveID: String? = nil
+    var _formerStandbyNodeID: String? = nil
+    var _formerMembers: Dictionary<String,String> = [:]
+    var _awaitsWriters: Bool = false
+    var _readyGeneration: UInt64 = 0
+    var _fault: Warren_V1_PrimaryFault? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1882,6 +2073,11 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       _promotionID = source._promotionID
       _lastFailover = source._lastFailover
       _moveID = source._moveID
+      _formerStandbyNodeID = source._formerStandbyNodeID
+      _formerMembers = source._formerMembers
+      _awaitsWriters = source._awaitsWriters
+      _readyGeneration = source._readyGeneration
+      _fault = source._fault
     }
   }
 
@@ -1912,6 +2108,11 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._promotionID) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailover) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._moveID) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._formerStandbyNodeID) }()
+        case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._formerMembers) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsWriters) }()
+        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._readyGeneration) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._fault) }()
         default: break
         }
       }
@@ -1960,6 +2161,21 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._moveID {
         try visitor.visitSingularStringField(value: v, fieldNumber: 12)
       } }()
+      try { if let v = _storage._formerStandbyNodeID {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 13)
+      } }()
+      if !_storage._formerMembers.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._formerMembers, fieldNumber: 14)
+      }
+      if _storage._awaitsWriters != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsWriters, fieldNumber: 15)
+      }
+      if _storage._readyGeneration != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._readyGeneration, fieldNumber: 16)
+      }
+      try { if let v = _storage._fault {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1981,10 +2197,176 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         if _storage._promotionID != rhs_storage._promotionID {return false}
         if _storage._lastFailover != rhs_storage._lastFailover {return false}
         if _storage._moveID != rhs_storage._moveID {return false}
+        if _storage._formerStandbyNodeID != rhs_storage._formerStandbyNodeID {return false}
+        if _storage._formerMembers != rhs_storage._formerMembers {return false}
+        if _storage._awaitsWriters != rhs_storage._awaitsWriters {return false}
+        if _storage._readyGeneration != rhs_storage._readyGeneration {return false}
+        if _storage._fault != rhs_storage._fault {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PrimaryFault: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PrimaryFault"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}since\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.kind != .unspecified {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 1)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PrimaryFault, rhs: Warren_V1_PrimaryFault) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PrimaryFault.Kind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KIND_UNSPECIFIED\0\u{1}KIND_DISK\0\u{1}KIND_RUNTIME\0\u{1}KIND_MESH\0")
+}
+
+nonisolated extension Warren_V1_StandbyVerification: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StandbyVerification"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}verified_at\0\u{1}differences\0\u{3}difference_count\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._verifiedAt) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.differences) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.differenceCount) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._verifiedAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.differences.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.differences, fieldNumber: 2)
+    }
+    if self.differenceCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.differenceCount, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StandbyVerification, rhs: Warren_V1_StandbyVerification) -> Bool {
+    if lhs._verifiedAt != rhs._verifiedAt {return false}
+    if lhs.differences != rhs.differences {return false}
+    if lhs.differenceCount != rhs.differenceCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_VerifyVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".VerifyVolumeRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_VerifyVolumeRequest, rhs: Warren_V1_VerifyVolumeRequest) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_VerifyVolumeProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".VerifyVolumeProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volumes\0\u{3}standby_node_id\0\u{1}verification\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.standbyNodeID) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._verification) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 1)
+    }
+    if !self.standbyNodeID.isEmpty {
+      try visitor.visitSingularStringField(value: self.standbyNodeID, fieldNumber: 2)
+    }
+    try { if let v = self._verification {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_VerifyVolumeProgress, rhs: Warren_V1_VerifyVolumeProgress) -> Bool {
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs.standbyNodeID != rhs.standbyNodeID {return false}
+    if lhs._verification != rhs._verification {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2085,7 +2467,7 @@ nonisolated extension Warren_V1_SupersededData: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}state\0\u{1}age\0\u{1}reason\0\u{1}policy\0\u{1}volumes\0\u{3}failover_obstacle\0\u{3}auto_ready\0\u{3}last_failover\0\u{1}verification\0\u{3}size_bytes\0")
 
   fileprivate class _StorageClass {
     var _nodeID: String = String()
@@ -2097,6 +2479,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
     var _failoverObstacle: String = String()
     var _autoReady: Bool = false
     var _lastFailover: Warren_V1_FailoverRecord? = nil
+    var _verification: Warren_V1_StandbyVerification? = nil
+    var _sizeBytes: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2116,6 +2500,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       _failoverObstacle = source._failoverObstacle
       _autoReady = source._autoReady
       _lastFailover = source._lastFailover
+      _verification = source._verification
+      _sizeBytes = source._sizeBytes
     }
   }
 
@@ -2143,6 +2529,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._failoverObstacle) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._autoReady) }()
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailover) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._verification) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
         default: break
         }
       }
@@ -2182,6 +2570,12 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._lastFailover {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       } }()
+      try { if let v = _storage._verification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._sizeBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._sizeBytes, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2200,6 +2594,8 @@ nonisolated extension Warren_V1_StandbyStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._failoverObstacle != rhs_storage._failoverObstacle {return false}
         if _storage._autoReady != rhs_storage._autoReady {return false}
         if _storage._lastFailover != rhs_storage._lastFailover {return false}
+        if _storage._verification != rhs_storage._verification {return false}
+        if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1132,6 +1132,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "VerifyVolume" metadata.
+        package enum VerifyVolume: Sendable {
+            /// Request type for "VerifyVolume".
+            package typealias Input = Warren_V1_VerifyVolumeRequest
+            /// Response type for "VerifyVolume".
+            package typealias Output = Warren_V1_VerifyVolumeProgress
+            /// Descriptor for "VerifyVolume".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "VerifyVolume",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "ExportVolume" metadata.
         package enum ExportVolume: Sendable {
             /// Request type for "ExportVolume".
@@ -1375,6 +1388,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             SyncFiles.descriptor,
             AdoptVolume.descriptor,
             MoveVolume.descriptor,
+            VerifyVolume.descriptor,
             ExportVolume.descriptor,
             ImportVolume.descriptor,
             RenewExport.descriptor,
@@ -2784,6 +2798,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_MoveVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress>
+
+        /// Handle the "VerifyVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_VerifyVolumeRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_VerifyVolumeProgress` messages.
+        func verifyVolume(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_VerifyVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress>
 
         /// Handle the "ExportVolume" method.
         ///
@@ -4345,6 +4377,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_MoveVolumeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress>
+
+        /// Handle the "VerifyVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_VerifyVolumeProgress` messages.
+        func verifyVolume(
+            request: GRPCCore.ServerRequest<Warren_V1_VerifyVolumeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress>
 
         /// Handle the "ExportVolume" method.
         ///
@@ -5916,6 +5966,25 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "VerifyVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_VerifyVolumeRequest` message.
+        ///   - response: A response stream of `Warren_V1_VerifyVolumeProgress` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func verifyVolume(
+            request: Warren_V1_VerifyVolumeRequest,
+            response: GRPCCore.RPCWriter<Warren_V1_VerifyVolumeProgress>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
         /// Handle the "ExportVolume" method.
         ///
         /// - Parameters:
@@ -7041,6 +7110,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.VerifyVolume.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_VerifyVolumeRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_VerifyVolumeProgress>(),
+            handler: { request, context in
+                try await self.verifyVolume(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.ExportVolume.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ExportVolumeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ExportVolumeResponse>(),
@@ -8085,6 +8165,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_MoveVolumeProgress> {
         let response = try await self.moveVolume(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func verifyVolume(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_VerifyVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress> {
+        let response = try await self.verifyVolume(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -9367,6 +9458,23 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
             metadata: [:],
             producer: { writer in
                 try await self.moveVolume(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func verifyVolume(
+        request: GRPCCore.ServerRequest<Warren_V1_VerifyVolumeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_VerifyVolumeProgress>(
+            metadata: [:],
+            producer: { writer in
+                try await self.verifyVolume(
                     request: request.message,
                     response: writer,
                     context: context
@@ -11349,6 +11457,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_MoveVolumeProgress>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_MoveVolumeProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "VerifyVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_VerifyVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_VerifyVolumeProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func verifyVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_VerifyVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_VerifyVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_VerifyVolumeProgress>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_VerifyVolumeProgress>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ExportVolume" method.
@@ -14318,6 +14449,38 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "VerifyVolume" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_VerifyVolumeRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_VerifyVolumeProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func verifyVolume<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_VerifyVolumeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_VerifyVolumeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_VerifyVolumeProgress>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_VerifyVolumeProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.VerifyVolume.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "ExportVolume" method.
         ///
         /// - Parameters:
@@ -16969,6 +17132,33 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_MoveVolumeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_MoveVolumeProgress>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "VerifyVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_VerifyVolumeRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func verifyVolume<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_VerifyVolumeRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_VerifyVolumeProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.verifyVolume(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_VerifyVolumeRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_VerifyVolumeProgress>(),
             options: options,
             onResponse: handleResponse
         )
@@ -19908,6 +20098,37 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.moveVolume(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "VerifyVolume" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Compares a volume's standby with its data, and repairs it. Needs feature level 11.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func verifyVolume<Result>(
+        _ message: Warren_V1_VerifyVolumeRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_VerifyVolumeProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_VerifyVolumeRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.verifyVolume(
             request: request,
             options: options,
             onResponse: handleResponse

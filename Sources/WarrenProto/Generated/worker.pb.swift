@@ -1605,6 +1605,9 @@ package nonisolated struct Warren_V1_ReplicaSync: Sendable {
   /// wait until no container writes to the data
   package var isFinal: Bool = false
 
+  /// compare all files, and repair those that differ. Needs feature level 11.
+  package var verify: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1716,6 +1719,27 @@ package nonisolated struct Warren_V1_ReplicaStatus: @unchecked Sendable {
   package var hasFrozenFor: Bool {_storage._frozenFor != nil}
   /// Clears the value of `frozenFor`. Subsequent reads from it will return its default value.
   package mutating func clearFrozenFor() {_uniqueStorage()._frozenFor = nil}
+
+  package var verification: Warren_V1_StandbyVerification {
+    get {_storage._verification ?? Warren_V1_StandbyVerification()}
+    set {_uniqueStorage()._verification = newValue}
+  }
+  /// Returns true if `verification` has been explicitly set.
+  package var hasVerification: Bool {_storage._verification != nil}
+  /// Clears the value of `verification`. Subsequent reads from it will return its default value.
+  package mutating func clearVerification() {_uniqueStorage()._verification = nil}
+
+  /// their file system is read-only or has shut down
+  package var unwritableDataIds: [String] {
+    get {_storage._unwritableDataIds}
+    set {_uniqueStorage()._unwritableDataIds = newValue}
+  }
+
+  /// the problem is a lack of disk space
+  package var outOfRoom: Bool {
+    get {_storage._outOfRoom}
+    set {_uniqueStorage()._outOfRoom = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4875,7 +4899,7 @@ nonisolated extension Warren_V1_ReplicaListing: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_ReplicaSync: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReplicaSync"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}generation\0\u{3}is_final\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}generation\0\u{3}is_final\0\u{1}verify\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4886,6 +4910,7 @@ nonisolated extension Warren_V1_ReplicaSync: SwiftProtobuf.Message, SwiftProtobu
       case 1: try { try decoder.decodeSingularStringField(value: &self.groupID) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.isFinal) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.verify) }()
       default: break
       }
     }
@@ -4901,6 +4926,9 @@ nonisolated extension Warren_V1_ReplicaSync: SwiftProtobuf.Message, SwiftProtobu
     if self.isFinal != false {
       try visitor.visitSingularBoolField(value: self.isFinal, fieldNumber: 3)
     }
+    if self.verify != false {
+      try visitor.visitSingularBoolField(value: self.verify, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4908,6 +4936,7 @@ nonisolated extension Warren_V1_ReplicaSync: SwiftProtobuf.Message, SwiftProtobu
     if lhs.groupID != rhs.groupID {return false}
     if lhs.generation != rhs.generation {return false}
     if lhs.isFinal != rhs.isFinal {return false}
+    if lhs.verify != rhs.verify {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5029,7 +5058,7 @@ nonisolated extension Warren_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReplicaStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}group_id\0\u{1}replica\0\u{1}problem\0\u{1}progress\0\u{3}frozen_for\0\u{1}verification\0\u{3}unwritable_data_ids\0\u{3}out_of_room\0")
 
   fileprivate class _StorageClass {
     var _groupID: String = String()
@@ -5037,6 +5066,9 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
     var _problem: String = String()
     var _progress: Warren_V1_FetchProgress? = nil
     var _frozenFor: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _verification: Warren_V1_StandbyVerification? = nil
+    var _unwritableDataIds: [String] = []
+    var _outOfRoom: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5052,6 +5084,9 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       _problem = source._problem
       _progress = source._progress
       _frozenFor = source._frozenFor
+      _verification = source._verification
+      _unwritableDataIds = source._unwritableDataIds
+      _outOfRoom = source._outOfRoom
     }
   }
 
@@ -5075,6 +5110,9 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         case 3: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._frozenFor) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._verification) }()
+        case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._unwritableDataIds) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._outOfRoom) }()
         default: break
         }
       }
@@ -5102,6 +5140,15 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
       try { if let v = _storage._frozenFor {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
       } }()
+      try { if let v = _storage._verification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._unwritableDataIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._unwritableDataIds, fieldNumber: 7)
+      }
+      if _storage._outOfRoom != false {
+        try visitor.visitSingularBoolField(value: _storage._outOfRoom, fieldNumber: 8)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5116,6 +5163,9 @@ nonisolated extension Warren_V1_ReplicaStatus: SwiftProtobuf.Message, SwiftProto
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._progress != rhs_storage._progress {return false}
         if _storage._frozenFor != rhs_storage._frozenFor {return false}
+        if _storage._verification != rhs_storage._verification {return false}
+        if _storage._unwritableDataIds != rhs_storage._unwritableDataIds {return false}
+        if _storage._outOfRoom != rhs_storage._outOfRoom {return false}
         return true
       }
       if !storagesAreEqual {return false}

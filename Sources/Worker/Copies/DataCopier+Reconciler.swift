@@ -55,7 +55,11 @@ extension DataCopier: NodeReconciler {
     }
     for binding in Set(volumes) {
       guard let path = binding.hostPath ?? store.dataPath(of: binding.dataID) else { continue }
-      await add(path, isReadOnly: task.spec.container.mount(at: binding.target)?.readOnly == true)
+      let mount = task.spec.container.mount(at: binding.target)
+      await add(path, isReadOnly: mount?.readOnly == true)
+      if binding.options.isEmpty, mount.map({ !$0.readOnly && $0.subpath.isEmpty }) ?? true {
+        user.binds.append(Mount(kind: .bind, source: path, target: binding.target))
+      }
     }
     for mount in task.spec.container.mounts where mount.kind == .bind {
       await add(mount.source, isReadOnly: mount.readOnly)

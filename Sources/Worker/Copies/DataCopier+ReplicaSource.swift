@@ -21,7 +21,7 @@ extension DataCopier: ReplicaSource {
     }
     let ids = try await store.idleCopyIDs(for: Set(originals.keys), waitingAtMost: Self.backupWait)
     let renamed = Dictionary(originals.map { (ids[$0.key] ?? $0.key, $0.value) }) { $1 }
-    try await withCopy(of: renamed, maxFreeze: maxFreeze) { copy in
+    try await withCopy(of: renamed, maxFreeze: maxFreeze, isOfStandby: true) { copy in
       var result = copy
       result.paths = ids.compactMapValues { copy.paths[$0] }
       try await body(result)

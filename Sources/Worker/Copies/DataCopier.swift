@@ -49,7 +49,8 @@ package struct DataCopier: DataCopying {
 
   /// - Parameter originals: by the id under which each copy is kept.
   func withCopy<Value: Sendable>(
-    of originals: [String: OriginalData], maxFreeze: Duration, _ body: (DataCopy) async throws -> Value
+    of originals: [String: OriginalData], maxFreeze: Duration, isOfStandby: Bool = false,
+    _ body: (DataCopy) async throws -> Value
   ) async throws -> Value {
     let moment = NIOLockedValueBox(DataCopy(paths: [:], frozenFor: .zero, takenAt: now()))
     let freeze: CopyStore.Freeze = { work in
@@ -57,7 +58,7 @@ package struct DataCopier: DataCopying {
       let took = try await whileFrozen(Array(originals.values), limit: maxFreeze, work)
       moment.withLockedValue { $0 = DataCopy(paths: [:], frozenFor: took, takenAt: start) }
     }
-    return try await store.withCopy(of: originals, freeze: freeze) { paths in
+    return try await store.withCopy(of: originals, isOfStandby: isOfStandby, freeze: freeze) { paths in
       var copy = moment.withLockedValue { $0 }
       copy.paths = paths
       return try await body(copy)
@@ -106,7 +107,7 @@ package struct DataCopier: DataCopying {
 
   package func locate(_ data: CopiedData) async throws -> OriginalData {
     let original = try await store.locate(data.dataID, name: data.name, hostPath: data.hostPath)
-    if let path = data.hostPath { try await requireCurrentMounts(within: path) }
+    if let path = data.hostPath ?? store.dataPath(of: data.dataID) { try await requireCurrentMounts(within: path) }
     return original
   }
 

@@ -10,7 +10,7 @@ struct DataUsers {
     var read: [String] = []
     /// The written paths that pass through a link, and where they lead.
     var links: [String: String] = [:]
-    /// The written bind mounts.
+    /// The written mounts of paths and of whole volumes.
     var binds: [Mount] = []
 
     func writes(toAnyOf paths: [String]) -> Bool { written.contains { paths.contains(where: $0.overlaps(path:)) } }

@@ -12,6 +12,10 @@ actor ReplicaFeeder {
     var schedule = ReplicationSchedule()
     /// The receiver's files came from the data itself, so a final copy from there has least to compare.
     var wasSentLive = false
+    var verification: VerificationLog
+    /// Of the data at the last copy; nil before this daemon has made one.
+    var sizeBytes: Int64?
+    var hasLocalCopy = false
   }
 
   /// For the plan to arrive on both nodes, and for their tunnel to open.
@@ -21,6 +25,10 @@ actor ReplicaFeeder {
   /// With the writers stopped there is usually nothing to freeze, and the last pass may take its time.
   private static let finalFreeze = Duration.seconds(600)
   private static let shutdownLimit = Duration.seconds(180)
+  /// What one copy compares of the unchanged files: on the schedule, and on request.
+  private static let idleSliceBytes: Int64 = 256 << 20
+  private static let requestedSliceBytes: Int64 = 8 << 30
+  private static let mostRepairs = 2
 
   private let source: any ReplicaSource
   private let store: ReplicaStore
@@ -36,7 +44,13 @@ actor ReplicaFeeder {
     self.logger = logger
   }
 
-  var statuses: [ReplicaStatus] { groups.values.map(\.status) }
+  var statuses: [ReplicaStatus] {
+    groups.values.map { group in
+      var status = group.status
+      status.verification = group.verification.result
+      return status
+    }
+  }
 
   private var scheduled: [Group] {
     groups.values.filter { !$0.plan.isTemporary && !$0.plan.isPromoting && $0.plan.standbyNode != nil }
@@ -49,7 +63,11 @@ actor ReplicaFeeder {
       groups[id] = nil
     }
     for (id, plan) in plans {
-      var group = groups[id] ?? Group(plan: plan, status: ReplicaStatus(group: id))
+      var group =
+        groups[id]
+        ?? Group(
+          plan: plan, status: ReplicaStatus(group: id),
+          verification: store.verificationLog(of: id, subject: plan.replicaName))
       if plan.needsCopy(after: group.plan) { group.schedule = ReplicationSchedule() }
       group.plan = plan
       groups[id] = group
@@ -63,9 +81,37 @@ actor ReplicaFeeder {
     guard let group = waiting.min(by: { $0.schedule.due < $1.schedule.due }),
       group.schedule.due <= NodeTime.now.uptime
     else { return }
+    let plan = group.plan
+    groups[plan.id]?.verification.beginPassIfDue(now: .now)
+    let options = ReplicaSender.Options(slice: slice(of: plan, bytes: Self.idleSliceBytes), isIdle: true)
     // A failure is in the group's status.
-    _ = try? await jobs.run(group.plan.id, isPreemptible: true) {
-      try await self.send(group.plan, .copy(maxFreeze: group.plan.policy.maxFreeze)) { _, _ in }
+    _ = try? await jobs.run(plan.id, isPreemptible: true) {
+      try await self.send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options) { _, _ in }
+    }
+  }
+
+  /// Notes the data whose file system takes no writes, so that the leader can fail it over.
+  func checkDisks() async {
+    for plan in groups.values.map(\.plan) where !plan.isTemporary {
+      var unwritable: Set<String> = []
+      for volume in plan.volumes where await store.copies.isUnwritable(volume.dataID, hostPath: volume.hostPath) {
+        unwritable.insert(volume.dataID)
+      }
+      groups[plan.id]?.status.unwritableDataIDs = unwritable
+    }
+  }
+
+  /// Removes the point-in-time copies whose room the services need, or these further bytes.
+  func giveWay(toBytes extraBytes: Int64) async {
+    for group in scheduled where group.hasLocalCopy {
+      guard store.isShort(withCopyOf: group.sizeBytes ?? 0, extraBytes: extraBytes) else { continue }
+      let plan = group.plan
+      groups[plan.id]?.hasLocalCopy = false
+      try? await jobs.run(plan.id, isPreemptible: false) { [store] in
+        try await store.copies.removeIdle(of: plan.dataIDs)
+      }
+      let problem = WarrenError(.resourceExhausted, "its node's disk is nearly full, so the local copy was removed")
+      note(.failed, problem: problem, of: plan, start: NodeTime.now.uptime)
     }
   }
 
@@ -81,7 +127,7 @@ actor ReplicaFeeder {
       // A point-in-time copy is consistent even if a container did not stop.
       _ = try await withDeadline(Self.shutdownLimit) {
         try await self.jobs.run(plan.id, isPreemptible: false) {
-          try await self.send(plan, .copy(maxFreeze: Self.finalFreeze)) { _, _ in }
+          try await self.send(plan, .copy(maxFreeze: Self.finalFreeze), .init()) { _, _ in }
         }
       }
     } catch {
@@ -93,6 +139,7 @@ actor ReplicaFeeder {
     let deadline = NodeTime.now.uptime + Self.requestWait
     while true {
       do {
+        if request.verifies { return try await verify(request, report) }
         return try await jobs.run(request.group, isPreemptible: false) { try await self.perform(request, report) }
       } catch let error as WarrenError where error.code == .unavailable && NodeTime.now.uptime < deadline {
         try await Task.sleep(for: Self.pollInterval)
@@ -100,27 +147,58 @@ actor ReplicaFeeder {
     }
   }
 
-  private func perform(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
-    guard let group = groups[request.group], group.plan.generation >= request.generation else {
-      throw WarrenError(.unavailable, "the volume's node has not been told of this copy; try again")
+  private func group(for request: ReplicaSync) throws -> Group {
+    if let group = groups[request.group], group.plan.generation >= request.generation { return group }
+    throw WarrenError(.unavailable, "the volume's node has not been told of this copy; try again")
+  }
+
+  /// Makes a whole pass. Each slice is a copy of its own, so the standby stays young meanwhile.
+  private func verify(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
+    await record(in: try group(for: request).plan) { $0.beginPass(now: .now) }
+    var repairs = 0
+    while try group(for: request).verification.isPassing {
+      do {
+        try await jobs.run(request.group, isPreemptible: false) { try await self.sendSlice(request, report) }
+        repairs = 0
+      } catch is ReplicaCheck.Difference where repairs < Self.mostRepairs {
+        repairs += 1
+      }
     }
+  }
+
+  private func sendSlice(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
+    let plan = try group(for: request).plan
+    let options = ReplicaSender.Options(slice: slice(of: plan, bytes: Self.requestedSliceBytes))
+    if try await send(plan, .copy(maxFreeze: plan.policy.maxFreeze), options, report).isChecked { return }
+    throw WarrenError(.unimplemented, "the standby's node cannot compare files; upgrade Warren there")
+  }
+
+  /// Nil also before the first copy, which tells the size.
+  private func slice(of plan: StandbyPlan, bytes: Int64) -> Range<Double>? {
+    guard let group = groups[plan.id], let size = group.sizeBytes else { return nil }
+    return group.verification.slice(ofAbout: bytes, of: size, every: plan.policy.interval)
+  }
+
+  private func perform(_ request: ReplicaSync, _ report: @escaping FetchReport) async throws {
+    let group = try group(for: request)
     let plan = group.plan
     guard request.isFinal else {
-      if !plan.isTemporary, try await sendCopy(plan, maxFreeze: plan.policy.maxFreeze, report) { return }
+      if !plan.isTemporary, try await sendCopy(plan, isFinal: false, report) { return }
       return try await sendLive(plan, report)
     }
     try await source.withoutWriters(of: plan.volumes.map { CopiedData($0) }) {
       let prefersCopy = !plan.isTemporary && !group.wasSentLive
-      if prefersCopy, try await sendCopy(plan, maxFreeze: Self.finalFreeze, report) { return }
-      try await send(plan, .stopped, report)
+      if prefersCopy, try await sendCopy(plan, isFinal: true, report) { return }
+      try await send(plan, .stopped, .init(isFinal: true), report)
     }
   }
 
   /// - Returns: false when no point-in-time copy could be made.
-  private func sendCopy(
-    _ plan: StandbyPlan, maxFreeze: Duration, _ report: @escaping FetchReport
-  ) async throws -> Bool {
-    do { try await send(plan, .copy(maxFreeze: maxFreeze), report) } catch is ReplicaSender.CopyFailure { return false }
+  private func sendCopy(_ plan: StandbyPlan, isFinal: Bool, _ report: @escaping FetchReport) async throws -> Bool {
+    let method = ReplicaSender.Method.copy(maxFreeze: isFinal ? Self.finalFreeze : plan.policy.maxFreeze)
+    do { try await send(plan, method, .init(isFinal: isFinal), report) } catch is ReplicaSender.CopyFailure {
+      return false
+    }
     return true
   }
 
@@ -128,29 +206,33 @@ actor ReplicaFeeder {
   private func sendLive(_ plan: StandbyPlan, _ report: @escaping FetchReport) async throws {
     var last = Int64.max
     for _ in 0..<Self.mostLivePasses {
-      guard let bytes = try await send(plan, .live, report).changedBytes, bytes > 1 << 20, bytes <= last / 2 else {
-        return
-      }
+      guard let bytes = try await send(plan, .live, .init(), report).changedBytes, bytes > 1 << 20, bytes <= last / 2
+      else { return }
       last = bytes
     }
   }
 
   @discardableResult
   private func send(
-    _ plan: StandbyPlan, _ method: ReplicaSender.Method, _ report: @escaping FetchReport
+    _ plan: StandbyPlan, _ method: ReplicaSender.Method, _ options: ReplicaSender.Options,
+    _ report: @escaping FetchReport
   ) async throws -> ReplicaSender.Outcome {
     let start = NodeTime.now.uptime
     defer { groups[plan.id]?.status.progress = nil }
-    let sender = makeSender(plan) { done, total in
-      await self.noteProgress(.init(doneBytes: done, totalBytes: total), of: plan.id)
+    var sender = makeSender(plan) { done, total in
+      await self.noteProgress(.init(doneBytes: done, totalBytes: total), of: plan.id, by: method)
       try await report(done, total)
     }
+    sender.options = options
     do {
       let outcome = try await sender.send(method)
+      groups[plan.id]?.sizeBytes = outcome.sizeBytes
+      if case .copy = method { groups[plan.id]?.hasLocalCopy = true }
+      if let slice = options.slice, outcome.isChecked { await record(in: plan) { $0.noteEqual(slice) } }
       groups[plan.id]?.wasSentLive = method == .live || method == .stopped
       groups[plan.id]?.status.frozenFor = outcome.frozenFor
       let isUsable = outcome.isFenced || plan.policy.failover == .manual
-      if method != .live { note(isUsable ? .copied : .unfenced, problem: "", of: plan, start: start) }
+      if method != .live { note(isUsable ? .copied : .unfenced, problem: nil, of: plan, start: start) }
       if let bytes = outcome.changedBytes {
         let took = NodeTime.now.uptime - start
         logger.info("replica.sent", metadata: ["group": "\(plan.id)", "compared_bytes": "\(bytes)", "took": "\(took)"])
@@ -158,26 +240,49 @@ actor ReplicaFeeder {
       return outcome
     } catch {
       try Task.checkCancellation()
-      let failure = (error as? ReplicaSender.CopyFailure)?.error ?? store.explain(error)
+      if let difference = error as? ReplicaCheck.Difference {
+        await record(in: plan) { $0.noteDifferences(difference.names) }
+      }
+      let failure = store.explainCopy(error)
       let wasCheap = failure.code == .unavailable && groups[plan.id]?.status.progress == nil
-      note(wasCheap ? .unreachable : .failed, problem: failure.message, of: plan, start: start)
+      note(wasCheap ? .unreachable : .failed, problem: failure, of: plan, start: start)
       throw error
     }
   }
 
-  private func noteProgress(_ progress: ReplicaStatus.Progress, of id: String) {
-    groups[id]?.status.progress = progress
+  private func record(in plan: StandbyPlan, _ change: (inout VerificationLog) -> Void) async {
+    guard var log = groups[plan.id]?.verification, log.subject == plan.replicaName else { return }
+    change(&log)
+    groups[plan.id]?.verification = log
+    await store.save(log, of: plan.id)
   }
 
-  private func note(_ result: ReplicationSchedule.Result, problem: String, of plan: StandbyPlan, start: Duration) {
+  private func noteProgress(_ progress: ReplicaStatus.Progress, of id: String, by method: ReplicaSender.Method) {
+    groups[id]?.status.progress = progress
+    // A first copy may take hours, and has to give way meanwhile too.
+    guard case .copy = method, let group = groups[id] else { return }
+    groups[id]?.hasLocalCopy = true
+    groups[id]?.sizeBytes = group.sizeBytes ?? progress.totalBytes
+  }
+
+  private func note(
+    _ result: ReplicationSchedule.Result, problem: WarrenError?, of plan: StandbyPlan, start: Duration
+  ) {
     guard var group = groups[plan.id], group.plan.continues(plan) else { return }
-    if !problem.isEmpty, problem != group.status.problem {
-      logger.warning("replica.not-sent", metadata: ["group": "\(plan.id)", "error": "\(problem)"])
+    if let problem, problem.message != group.status.problem {
+      logger.warning("replica.not-sent", metadata: ["group": "\(plan.id)", "error": "\(problem.message)"])
     }
-    group.status.problem = problem
+    group.status.problem = problem?.message ?? ""
+    group.status.isOutOfRoom = problem?.code == .resourceExhausted
     if !group.plan.needsCopy(after: plan) {
       group.schedule.note(result, start: start, end: NodeTime.now.uptime, interval: plan.policy.interval)
     }
     groups[plan.id] = group
+  }
+}
+
+extension ReplicaStore {
+  func explainCopy(_ error: any Error) -> WarrenError {
+    (error as? ReplicaSender.CopyFailure)?.error ?? (error as? ReplicaCheck.Difference)?.error ?? explain(error)
   }
 }

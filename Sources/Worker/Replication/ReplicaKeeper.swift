@@ -7,7 +7,7 @@ actor ReplicaKeeper {
   private let store: ReplicaStore
   private let logger: Logger
   private let jobs = GroupJobs()
-  /// Those that name this node as the standby's.
+  /// Those that name this node as the standby's, or as its former one.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
 
@@ -46,6 +46,17 @@ actor ReplicaKeeper {
         if Task.isCancelled { return }
         logger.warning("replica.not-retired", metadata: ["group": "\(id)", "error": "\(store.explain(error))"])
       }
+    }
+  }
+
+  /// Removes the second trees whose room the services need, or these further bytes.
+  func giveWay(toBytes extraBytes: Int64) async {
+    for id in plans.keys {
+      guard let directory = try? store.directory(of: id), let size = directory.doubledBytes,
+        store.isShort(withCopyOf: size, extraBytes: extraBytes)
+      else { continue }
+      try? await jobs.run(id, isPreemptible: false) { try await directory.removeSecondTree() }
+      logger.warning("replica.second-tree-removed", metadata: ["group": "\(id)"])
     }
   }
 

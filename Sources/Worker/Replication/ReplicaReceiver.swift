@@ -17,10 +17,16 @@ struct ReplicaReceiver: Sendable {
     let token = try await directory.begin(epoch: plan.epoch, keepsCopy: !plan.isTemporary, now: .now)
     // The primary reads its data only after this, so the age is never too small, whatever its clock says.
     let moment = NodeTime.now
-    try await link.send(.ready(token: token))
+    let hasSpare = directory.hasSpare
+    try await link.send(.ready(token: token, checks: true))
     while true {
       switch try await link.receive() {
       case .volume(let id, let sizeBytes): try await receive(try member(id), sizeBytes: sizeBytes)
+      case .check(let id, let request, let isUnchanged):
+        let list = try await directory.digests(
+          request, of: try member(id).dataID, includesSpare: hasSpare && isUnchanged)
+        try await link.send(.digests(list: list))
+        continue
       case .syncBase(let id, let base): try await directory.setSyncBase(base, of: try member(id).dataID)
       case .commit(let sizes, let identities, let isFenced, let token):
         let contents = sizes.map { self.contents($0, identities, isFenced: isFenced) }
@@ -50,7 +56,7 @@ struct ReplicaReceiver: Sendable {
 
   private func receive(_ volume: ClusterVolume, sizeBytes: Int64) async throws {
     var tree = try await directory.incomingTree(
-      of: volume.dataID, name: volume.name, sizeBytes: sizeBytes, group: Set(plan.volumes.map(\.dataID)))
+      of: volume.dataID, name: volume.name, sizeBytes: sizeBytes, group: plan.dataIDs, seeds: plan.seeds)
     var message = try await link.ask(.done)
     while case .files(let list) = message {
       try await tree.prepare(list)

@@ -19,11 +19,32 @@ struct ReplicaSender: Sendable {
     var frozenFor = Duration.zero
     /// The size of the files that rsync had to compare; nil when it did not run.
     var changedBytes: Int64?
+    var sizeBytes: Int64 = 0
+    /// False when the receiver is too old to compute digests.
+    var isChecked = false
   }
 
   /// The point-in-time copy needs a longer freeze or more room. Nothing was sent.
   struct CopyFailure: Error {
     var error: WarrenError
+  }
+
+  /// How a copy is made, besides its method.
+  struct Options: Sendable {
+    /// The part of the unchanged files that is compared too. See `VerificationLog`.
+    var slice: Range<Double>?
+    /// Nothing waits for that comparison.
+    var isIdle = false
+    /// The writers are stopped until it is done.
+    var isFinal = false
+  }
+
+  /// What the receiver has answered to `begin`.
+  private struct Session: Sendable {
+    let link: ReplicationLink
+    let token: UInt64?
+    let isFenced: Bool
+    let check: ReplicaCheck?
   }
 
   private static let filesInMessage = 2000
@@ -35,6 +56,7 @@ struct ReplicaSender: Sendable {
   let store: ReplicaStore
   let isFenced: @Sendable (StandbyPlan) async -> Bool
   let report: FetchReport
+  var options = Options()
 
   /// Nothing is frozen before the receiver has said that it is ready.
   func send(_ method: Method) async throws -> Outcome {
@@ -42,14 +64,13 @@ struct ReplicaSender: Sendable {
     return try await ReplicationLink.run(over: try await connect(for: .replication)) { link in
       let isFenced = plan.isTemporary ? false : await isFenced(plan)
       let answer = try await link.ask(.begin(epoch: plan.epoch, generation: plan.generation, dataIDs: plan.dataIDs))
-      guard case .ready(let token) = answer else { throw ReplicationMessage.unexpected }
+      guard case .ready(let token, let checks) = answer else { throw ReplicationMessage.unexpected }
       let originals = try await locate()
-      guard case .copy(let maxFreeze) = method else {
-        return try await send(originals, method, after: token, isFenced: isFenced, link)
-      }
-      return try await withCopy(of: originals, maxFreeze: maxFreeze) { trees in
-        try await send(trees, method, after: token, isFenced: isFenced, link)
-      }
+      let behindCopies = method == .live || method == .stopped ? [:] : originals
+      let check = checks == true ? ReplicaCheck(link: link, originals: behindCopies, isAtRest: options.isFinal) : nil
+      let session = Session(link: link, token: token, isFenced: isFenced, check: check)
+      guard case .copy(let maxFreeze) = method else { return try await send(originals, method, session) }
+      return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
     }
   }
 
@@ -97,13 +118,14 @@ struct ReplicaSender: Sendable {
     return result.withLockedValue { $0 } ?? Outcome()
   }
 
-  private func send(
-    _ trees: [String: OriginalData], _ method: Method, after token: UInt64?, isFenced: Bool, _ link: ReplicationLink
-  ) async throws -> Outcome {
+  private func send(_ trees: [String: OriginalData], _ method: Method, _ session: Session) async throws -> Outcome {
+    let link = session.link
+    let token = session.token
     let sent = try await store.sent(of: plan.id, token: token)
     var scans: [String: TreeScan] = [:]
     for (id, tree) in trees {
-      scans[id] = try await TreeScan.run(on: tree, id: id, isLive: method == .live || method == .stopped, sent: sent)
+      let isLive = method == .live || method == .stopped
+      scans[id] = try await TreeScan.run(on: tree, id: id, isLive: isLive, sent: sent, slice: options.slice)
     }
     var fingerprints = scans.values.reduce(into: Set<UInt64>()) { $0.formUnion($1.fingerprints) }
     let changed = scans.filter(\.value.isChanged)
@@ -124,14 +146,36 @@ struct ReplicaSender: Sendable {
       if !isComplete { fingerprints.subtract(scan.fingerprints.subtracting(sent)) }
       done &+= scan.changedBytes
     }
+    let difference = try await compare(trees, scans, mayChange: method == .live, session.check)
+    fingerprints.subtract(difference.fingerprints)
+    // Files in use may differ. They only count as changed again.
+    if !difference.names.isEmpty, method != .live {
+      try await store.save(SentIndex(fingerprints.intersection(sent), token: next, or: token), of: plan.id)
+      throw difference
+    }
     for id in trees.keys {
       if let base = store.syncBase(of: id) { try await link.tell(.syncBase(id: id, base: base)) }
     }
     let sizes = method == .live ? nil : scans.mapValues(\.allocatedBytes)
     let identities = trees.compactMapValues(\.identity)
-    try await link.tell(.commit(sizes: sizes, identities: identities, isFenced: isFenced, token: next))
+    try await link.tell(.commit(sizes: sizes, identities: identities, isFenced: session.isFenced, token: next))
     if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
-    return Outcome(isFenced: isFenced, changedBytes: changed.isEmpty ? nil : total)
+    return Outcome(
+      isFenced: session.isFenced, changedBytes: changed.isEmpty ? nil : total,
+      sizeBytes: scans.values.map(\.allocatedBytes).reduce(0, &+), isChecked: session.check != nil)
+  }
+
+  private func compare(
+    _ trees: [String: OriginalData], _ scans: [String: TreeScan], mayChange: Bool, _ check: ReplicaCheck?
+  ) async throws -> ReplicaCheck.Difference {
+    var difference = ReplicaCheck.Difference()
+    for (id, tree) in trees {
+      for batch in scans[id]?.batches(isIdle: options.isIdle, mayChange: mayChange) ?? [] {
+        try await check?.compare(batch, of: tree, id: id, adding: &difference)
+      }
+    }
+    difference.names.sort()
+    return difference
   }
 
   /// - Returns: false when some files could not be sent.
@@ -164,7 +208,11 @@ struct ReplicaSender: Sendable {
     connection.socket.setTimeout(seconds: 0)
     let socket = connection.socket.descriptor
     let isComplete: Bool
-    do { isComplete = try await rsync.send(tree, over: socket, mayChange: mayChange, progress: progress) } catch {
+    let bandwidth = options.isFinal ? nil : plan.policy.bandwidth
+    do {
+      isComplete = try await rsync.send(
+        tree, over: socket, mayChange: mayChange, bandwidth: bandwidth, progress: progress)
+    } catch {
       // If the receiver cut rsync off, its reason arrives meanwhile and ends the link.
       if (error as? WarrenError)?.code == .unavailable { try await Task.sleep(for: Self.reasonWait) }
       throw error

@@ -6,6 +6,7 @@ import VolumeStorage
 package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   /// One copy starts in each, so that the freezes of many groups do not compete.
   private static let tick = Duration.milliseconds(500)
+  private static let diskCheckInterval = Duration.seconds(2)
 
   private let node: NodeID
   private let store: ReplicaStore
@@ -15,6 +16,8 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   private let cleanUps = ChangeSignal()
   private var plans: [String: StandbyPlan] = [:]
   private var hasAllPlans = false
+  private var isWatchingDisks = false
+  private var nextDiskCheck = Duration.zero
 
   /// - Parameter isFenced: whether the writers of this plan need a lease.
   package init(
@@ -36,7 +39,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   package func take(_ state: Assignment) async {
     guard state.isComplete || !state.standbys.isEmpty else { return }
     state.apply(\.standbys, to: &plans) { $0 }
-    await keeper.follow(plans.filter { $0.value.standbyNode == node })
+    await keeper.follow(plans.filter { [$0.value.standbyNode, $0.value.group.formerStandby].contains(node) })
     await feeder.follow(plans.filter { $0.value.primary == node })
     if state.isComplete { hasAllPlans = true }
     wakeUps.send()
@@ -47,8 +50,9 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     await withDiscardingTaskGroup { group in
       group.addTask { for await _ in self.cleanUps.stream { await self.cleanUp() } }
       for await _ in wakeUps.stream {
-        while plans.values.contains(where: { $0.primary == node }), (try? await Task.sleep(for: Self.tick)) != nil {
+        while !plans.isEmpty, (try? await Task.sleep(for: Self.tick)) != nil {
           group.addTask { await self.feeder.sendDueCopy() }
+          group.addTask { await self.watchDisks() }
         }
       }
     }
@@ -66,11 +70,29 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
   package func listReplicas() async -> [ReplicaStatus] { await feeder.statuses + keeper.statuses() }
 
   package func syncReplica(_ sync: ReplicaSync, report: @escaping FetchReport) async throws {
-    do { try await feeder.sync(sync, report: report) } catch { throw store.explain(error) }
+    do { try await feeder.sync(sync, report: report) } catch { throw store.explainCopy(error) }
   }
 
   package func promoteReplica(_ promotion: ReplicaPromotion) async throws -> Replica {
     do { return try await keeper.promote(promotion) } catch { throw store.explain(error) }
+  }
+
+  /// Removes the copies that standbys keep, as far as the services or these further bytes need their room.
+  package func giveWay(toBytes extraBytes: Int64) async {
+    guard store.isShort(withCopyOf: .max, extraBytes: extraBytes) else { return }
+    await feeder.giveWay(toBytes: extraBytes)
+    await keeper.giveWay(toBytes: extraBytes)
+  }
+
+  private func watchDisks() async {
+    if isWatchingDisks { return }
+    isWatchingDisks = true
+    defer { isWatchingDisks = false }
+    if NodeTime.now.uptime >= nextDiskCheck {
+      nextDiskCheck = NodeTime.now.uptime + Self.diskCheckInterval
+      await feeder.checkDisks()
+    }
+    await giveWay(toBytes: 0)
   }
 
   private func cleanUp() async {

@@ -1,7 +1,19 @@
 import ClusterModel
+import VolumeStorage
 
 extension StandbyPlan {
   var dataIDs: Set<String> { Set(volumes.map(\.dataID)) }
+
+  /// Changes with the replica that the primary sends to.
+  var replicaName: String { "\(epoch) \(standbyNode ?? "")" }
+
+  /// By data id: what the standby's node may have of each member from before the primary changed.
+  var seeds: [String: ReplicaSeed] {
+    volumes.reduce(into: [:]) { seeds, volume in
+      guard let former = group.formerMembers[volume.id] else { return }
+      seeds[volume.dataID] = ReplicaSeed(dataID: former, hostPath: standbyNode.flatMap(volume.formerPath))
+    }
+  }
 
   /// Whether the next copy should not wait for its time.
   func needsCopy(after old: StandbyPlan) -> Bool {

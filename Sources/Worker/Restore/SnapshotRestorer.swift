@@ -7,12 +7,14 @@ import VolumeStorage
 struct SnapshotRestorer: Sendable {
   private let agent: Agent
   private let data: RestoredData
+  private let standbys: ReplicationReconciler?
   /// A new leader's call may arrive while the old one's is still ending.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
   private static let pollInterval = Duration.milliseconds(200)
 
-  init(agent: Agent, directories: VolumeDirectories) {
+  init(agent: Agent, directories: VolumeDirectories, standbys: ReplicationReconciler?) {
+    self.standbys = standbys
     self.agent = agent
     data = RestoredData(directories: directories)
   }
@@ -50,6 +52,7 @@ struct SnapshotRestorer: Sendable {
       let total = max(try await restic.size(of: fetch.snapshot), 0)
       let reserve = Int64(min((DiskSpace(of: directory)?.totalBytes ?? 0) / 50, 256 << 20))
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
+      if total > room() { await standbys?.giveWay(toBytes: total) }
       let before = max(room(), 0)
       let full = WarrenError(
         .resourceExhausted,

@@ -47,6 +47,11 @@ final class StandbySite {
       spec.task.container.mounts.append(Mount(kind: .volume, source: id, target: "/\(id)"))
     }
     change(&spec)
+    var task = ClusterTask(
+      id: TaskID("\(name).1"), serviceID: ServiceID(name), serviceName: name, slot: 1, revision: 1, spec: spec.task)
+    task.status.state = .running
+    task.status.health = TaskHealth(state: .healthy, isReady: true)
+    if view.task(task.id) == nil { view.set(task) }
     let findings = try update {
       try $0.put(ClusterService(id: ServiceID(name), spec: spec))
       return try StandbyReview.apply(to: [ServiceID(name)], in: &$0)
@@ -84,8 +89,10 @@ final class StandbySite {
     try align()
   }
 
+  /// - Parameter report: nil on a follower.
   func conditions(_ report: ReplicaReport? = nil) -> [Condition] {
     var inputs = ConditionInputs(view: view, now: now)
+    inputs.raft.isLeader = report != nil
     if let group { inputs.replicas[group.id] = report }
     return StandbyConditions.find(inputs)
   }

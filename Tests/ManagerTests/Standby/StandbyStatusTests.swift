@@ -52,9 +52,8 @@ import Testing
     monitor.record([status], from: "n2", asked: Stopwatch(clock))
     clock.advance(by: .seconds(60))
     monitor.record([status], from: "n1", asked: Stopwatch(clock))
-    #expect(monitor.reports(now: .epoch)[group.id]?.replica?.age == .seconds(65))
+    #expect(monitor.reports(of: [group], now: .epoch)[group.id]?.replica?.age == .seconds(65))
     group.standbyNode = "n3"
-    monitor.track([group])
-    #expect(monitor.reports(now: .epoch)[group.id]?.replica == nil)
+    #expect(monitor.reports(of: [group], now: .epoch)[group.id]?.replica == nil)
   }
 }

@@ -32,7 +32,9 @@ extension VolumeFixture {
         #expect(try await fixture.client.startMove(ofVolume: "logs", to: "", .defaults).id == id)
         #expect(await failure { _ = try await fixture.startMove(to: "n3") }?.code == .failedPrecondition)
         try await fixture.stopUser()
-        #expect(try await fixture.finished(id).findings.summary == ["moved volume data", "moved volume logs"])
+        let findings = try await fixture.finished(id).findings
+        #expect(findings.summary == ["kept volume data", "kept volume logs", "moved volume data", "moved volume logs"])
+        #expect(findings.filter { $0.kind == .kept }.allSatisfy { $0.text.contains("is in the trash") })
       }
       #expect(try fixture.place() == "n2: rows" && fixture.place(of: "logs") == "n2: lines")
       #expect(fixture.disks.contents(on: "n1").isEmpty)
@@ -171,7 +173,8 @@ extension VolumeFixture {
 
       fixture.disks.change { $0.held = nil }
       let operation = try await fixture.leading { try await fixture.finished(id) }
-      #expect(operation.findings.summary == ["kept volume bound", "moved volume data", "moved volume late"])
+      let findings = operation.findings.filter { !$0.text.contains("is in the trash") }
+      #expect(findings.summary == ["kept volume bound", "moved volume data", "moved volume late"])
       #expect(fixture.view.node("n1")?.availability == .drain && fixture.disks.contents(on: "n1") == ["stays"])
     }
   }

@@ -8,6 +8,7 @@ extension RandomModel {
     value.failover = pick(StandbyPolicy.Failover.allCases)
     value.maxLoss = duration()
     value.maxFreeze = duration()
+    value.bandwidth = pick([nil, 1 << 20])
     return value
   }
 
@@ -26,6 +27,10 @@ extension RandomModel {
       .init(at: $0.time(), from: NodeID($0.text()), to: NodeID($0.text()), dataTime: dataTime)
     }
     value.move = optional { Identifier($0.text()) }
+    value.formerStandby = pick([nil, "n3"])
+    value.formerMembers = [VolumeID(text()): text()]
+    value.readyGeneration = optional { $0.uint64() }
+    value.fault = optional { PrimaryFault($0.pick([.disk, .runtime, .mesh]), since: $0.time()) }
     value.unknown = unknown()
     return value
   }

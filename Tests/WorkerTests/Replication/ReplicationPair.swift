@@ -20,7 +20,7 @@ final class ReplicationPair {
     func withStandbyCopy(
       of originals: [String: OriginalData], maxFreeze: Duration, _ body: @Sendable (DataCopy) async throws -> Void
     ) async throws {
-      try await store.withCopy(of: originals) {
+      try await store.withCopy(of: originals, isOfStandby: true) {
         try await $0()
       } _: {
         try await body(DataCopy(paths: $0, frozenFor: .zero, takenAt: .epoch))
@@ -107,9 +107,11 @@ final class ReplicationPair {
   @discardableResult func copy(
     _ method: ReplicaSender.Method = .copy(maxFreeze: .seconds(60)), report: @escaping FetchReport = { _, _ in }
   ) async throws -> ReplicaSender.Outcome {
-    let sender = ReplicaSender(
-      plan: plan, peers: a.peers, source: a.source, store: a.store, isFenced: { _ in true }, report: report)
-    return try await sender.send(method)
+    try await sender(report: report).send(method)
+  }
+
+  func sender(report: @escaping FetchReport = { _, _ in }) -> ReplicaSender {
+    ReplicaSender(plan: plan, peers: a.peers, source: a.source, store: a.store, isFenced: { _ in true }, report: report)
   }
 
   /// Until the index is trusted for every file.
@@ -121,6 +123,18 @@ final class ReplicationPair {
     let request = ReplicaSync(group: "g", generation: plan.generation, isFinal: isFinal)
     try await a.replication.syncReplica(request) { _, _ in }
   }
+
+  /// `volume verify`.
+  /// - Returns: the files that have differed.
+  func verify() async throws -> [String] {
+    var request = ReplicaSync(group: "g", generation: plan.generation, isFinal: false)
+    request.verifies = true
+    try await a.replication.syncReplica(request) { _, _ in }
+    return try #require(await status).verification.differences
+  }
+
+  /// The primary's.
+  var status: ReplicaStatus? { get async { await a.replication.listReplicas().first } }
 
   var replica: Replica? { get async { await b.replication.listReplicas().first?.replica } }
 

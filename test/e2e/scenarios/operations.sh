@@ -95,6 +95,9 @@ check "the drain finishes" eventually 90 newest_is state OPERATION_STATE_SUCCEED
 unthrottle
 check "the node drains" equal "$(api node inspect h4 -o json | jq -r .availability)" AVAILABILITY_DRAIN
 check "the service has its data on the other node" eventually 30 has_its_data h5
+original=$(api volume list --deleted -o json | jq -r '.[].id')
+check "the original is in the trash" equal "$(api volume list --deleted -o json | jq -r '.[].nodeId')" h4
+check "until it is deleted" api volume delete --now "$original"
 check "no copy is left" equal "$(directories h4)/$(directories h5)" "/$(volume shop_data .dataId)"
 check "the old leader returns" starts "$leader" start
 

@@ -85,7 +85,7 @@ head -c 1000 "$log/backup" >"$log/short"
 check "so is a part of one" unchanged refuses 'cut short after 1000 bytes' w h6 cluster restore "$log/short"
 LC_ALL=C sed 's/load-1/load-7/' "$log/backup" >"$log/changed"
 check "and one that was changed" unchanged refuses 'its checksum is not' w h6 cluster restore "$log/changed"
-check "nothing is made where a worker lives" refuses 'worker of cluster' w h4 cluster restore "$log/backup"
+check "nothing is made where a worker runs" refuses 'its daemon runs' w h4 cluster restore "$log/backup"
 unsealed() { seal -d <"$log/backup.enc" | w h6 cluster restore - --data-dir /var/lib/warren/elsewhere --node-id m6 --manager-only; }
 check "the encrypted one can be restored" unsealed
 on h6 rm -r /var/lib/warren/elsewhere

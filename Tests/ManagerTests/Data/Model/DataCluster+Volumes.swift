@@ -110,10 +110,11 @@ extension DataCluster {
         let old = ModelDisk.directory(of: volume.dataID)
         for (directory, marker) in source.disk.markers where directory.isWithin(old) {
           target.disk.make(ModelDisk.directory(of: new) + directory.dropFirst(old.count), marker: marker)
+          judge.noteOriginal(of: marker, at: directory, on: source)
         }
       }
       try update { try VolumeLocks.switchToCopy(of: volume, on: target.id, hasData: hasData, now: now, in: &$0) }
-      if let location = volume.location { dispose(of: location) }
+      if let location = volume.location(toTrash: volume.hasData, now: now) { dispose(of: location) }
     }
   }
 

@@ -121,6 +121,13 @@ extension DataJudge {
     account.entries[.volume(volume)] = DataAccount.Entry(marker: marker)
   }
 
+  /// A move has taken the marker along. Its original, which goes to the trash, is other data from now on.
+  func noteOriginal(of marker: Marker, at directory: String, on machine: ModelMachine) {
+    let original = write(directory, on: machine)
+    names[original] = names[marker]
+    live.remove(original)
+  }
+
   /// A failover or a restore has copied a directory. Its names have to get the copy from now on.
   func checkReplacement(
     of directory: String, on node: NodeID?, by copy: String, on target: ModelMachine, _ findings: [Finding]

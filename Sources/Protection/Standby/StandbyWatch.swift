@@ -1,0 +1,71 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import Orchestration
+
+/// Stores what the nodes' reports mean for each standby group: a primary that cannot serve its data, and which of two
+/// nodes has the copy to rely on. Pure.
+struct StandbyWatch {
+  let reports: [StandbyGroupID: ReplicaReport]
+  let now: Timestamp
+
+  func apply(to transaction: inout StoreTransaction) throws {
+    for old in transaction.view.standbyGroups where old.move == nil && old.promotion == nil {
+      let view = transaction.view
+      let report = reports[old.id] ?? ReplicaReport()
+      var group = old
+      if view.isReady(group.primary) {
+        let kind = fault(of: group, report, in: view)
+        if kind != group.fault?.kind { group.fault = kind.map { PrimaryFault($0, since: now) } }
+      }
+      followCopies(of: &group, report, in: view)
+      if group != old { try transaction.put(group) }
+    }
+  }
+
+  private func fault(of group: StandbyGroup, _ report: ReplicaReport, in view: StoreView) -> PrimaryFault.Kind? {
+    guard let primary = view.node(group.primary) else { return nil }
+    if let unwritable = report.unwritableDataIDs {
+      let volumes = view.volumes(of: group).filter { unwritable.contains($0.dataID) }
+      // Data that services only read may be on a read-only file system by design.
+      if !volumes.isEmpty, volumes.contains(where: DataGraph(view).isWritten) { return .disk }
+    } else if group.fault?.kind == .disk {
+      return .disk
+    }
+    if !primary.runtimeProblem.isEmpty { return .runtime }
+    return group.standbyNode.flatMap(view.node).map { isCutOff(primary, from: $0, in: view) } == true ? .mesh : nil
+  }
+
+  /// A broken path does not say which of its ends is at fault, so that takes a third node which the standby's reaches.
+  private func isCutOff(_ primary: ClusterNode, from standby: ClusterNode, in view: StoreView) -> Bool {
+    let peers = view.nodes.filter { $0.id != primary.id && $0.isWorker && $0.state == .ready && !$0.blocks.isEmpty }
+    guard standby.state == .ready, standby.faults?.isMeshDown != true, !peers.contains(where: primary.reaches) else {
+      return false
+    }
+    return primary.faults?.isMeshDown == true || peers.contains { $0.id != standby.id && $0.reaches(standby) }
+  }
+
+  /// Lets the former standby go once the present one is whole, and returns to it if the primary is lost before that.
+  private func followCopies(of group: inout StandbyGroup, _ report: ReplicaReport, in view: StoreView) {
+    if let replica = report.replica, group.isWhole(replica), view.isReady(group.standbyNode) {
+      if group.isReady(replica) || report.formerReplica.map(group.isReady) == false { group.formerStandby = nil }
+      group.formerMembers = [:]
+      return
+    }
+    if group.formerStandby.flatMap(view.node) == nil { group.formerStandby = nil }
+    guard !view.hasPrimary(group), view.isReady(group.formerStandby), report.formerReplica?.epoch == group.epoch,
+      report.hasAnswered || !view.isReady(group.standbyNode)
+    else { return }
+    group.standbyNode = group.formerStandby.take()
+    group.generation += 1
+  }
+}
+
+extension ClusterNode {
+  fileprivate func reaches(_ other: ClusterNode) -> Bool {
+    let ends = [(faults, other.id), (other.faults, id)]
+    return !ends.contains { faults, peer in
+      faults?.isMeshDown == true || faults?.unreachablePeers.contains(peer) == true
+    }
+  }
+}

@@ -1,0 +1,19 @@
+import Synchronization
+
+/// Tells when the copies that a standby keeps take room which the node's services may need.
+final class StandbyRoom: Sendable {
+  private let root: String
+  private let sharesBlocks = Mutex<Bool?>(nil)
+
+  init(root: String) { self.root = root }
+
+  /// What may be written beside a second copy of this much data.
+  func bytes(besideCopyOf size: Int64) throws -> Int64 {
+    let isShared = try sharesBlocks.withLock { known in
+      let isShared = try known ?? FileContents.supportsReflinks(in: root)
+      known = isShared
+      return isShared
+    }
+    return Int64(try CopyRoom(in: root).bytes(besideKeptCopyOf: isShared ? 0 : Int(clamping: size)))
+  }
+}

@@ -1,0 +1,78 @@
+import CLinux
+import ClusterModel
+import Crypto
+import FileCopy
+package import Foundation
+import SystemPackage
+
+/// Entries of a tree whose digests two sides compute apart. See docs/design/copies.md.
+package struct DigestRequest: Codable, Sendable {
+  /// The same on both sides, and new for each request.
+  var key = SymmetricKey(size: .bits256).withUnsafeBytes { Data($0) }
+  /// As in a `ListedFile`.
+  let paths: [Data]
+  /// Bypasses the page cache, which would hide a wrong disk.
+  let readsDisk: Bool
+  /// Nothing waits for it.
+  let isIdle: Bool
+
+  /// - Parameter toleratesDamage: an entry that cannot be read counts as missing.
+  /// - Returns: one for each path; empty for an entry that is missing.
+  package func digests(of tree: OriginalData, toleratesDamage: Bool = false) async throws -> [Data] {
+    try await run { digester in
+      digester.dropsCache = readsDisk
+      var entries = TreeEntries(try tree.open())
+      return try paths.map { path in
+        do {
+          return try entries.entry(at: path).map(digester.digest) ?? Data()
+        } catch let error as Errno {
+          if toleratesDamage { return Data() }
+          throw WarrenError(.failedPrecondition, "cannot read \(tree.name(of: path).quoted); \(error); check its disk")
+        }
+      }
+    }
+  }
+
+  /// Compares a point-in-time copy with its original, and makes the next pass compare what differs by content.
+  /// - Parameters:
+  ///   - digests: of the copy.
+  ///   - isAtRest: the original has no writers. Otherwise only the entries that have not changed since are compared.
+  /// - Returns: the paths that differ.
+  package func differences(
+    between copy: OriginalData, with digests: [Data], and original: OriginalData, isAtRest: Bool
+  ) async throws -> [Data] {
+    try await run { digester in
+      let file = CopyIndex.file(ofCopyAt: copy.path)
+      var index = CopyIndex(file: file)
+      var copies = TreeEntries(try copy.open())
+      var originals = TreeEntries(try original.open())
+      let differing = try zip(paths, digests).filter { path, digest in
+        let inode = try copies.entry(at: path).map { try FileStamp($0).inode }
+        let entry = try originals.entry(at: path)
+        let isCurrent = {
+          try isAtRest || entry.map { try FileStamp($0).version == index.versions[inode ?? 0] } == true
+        }
+        guard try isCurrent(), try entry.map(digester.digest) ?? Data() != digest, try isCurrent() else { return false }
+        index.versions[inode ?? 0] = nil
+        return true
+      }
+      if !differing.isEmpty { try index.write(to: file) }
+      return differing.map(\.0)
+    }
+  }
+
+  private func run<Value: Sendable>(_ work: @escaping @Sendable (EntryDigester) throws -> Value) async throws -> Value {
+    guard key.count == 32 else { throw Errno.invalidArgument }
+    return try await ThreadCancellation.run { cancellation in
+      if isIdle { clinux_make_thread_idle() }
+      return try work(EntryDigester(key: SymmetricKey(data: key), readsDisk: readsDisk, cancellation: cancellation))
+    }
+  }
+}
+
+extension OriginalData {
+  /// For messages: `rows/base/1`, from the path of an entry.
+  package func name(of entry: Data) -> String {
+    (name + String(decoding: entry.dropFirst(MirrorPass.topName.count), as: UTF8.self)).clipped(toBytes: 300)
+  }
+}

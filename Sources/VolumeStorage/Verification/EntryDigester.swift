@@ -1,0 +1,99 @@
+import Crypto
+import FileCopy
+import Foundation
+import SystemPackage
+
+/// Computes the digest of an entry: its type, mode and owner, and its contents, link target or names. It blocks.
+///
+/// Contents go through Poly1305 (RFC 8439) with a random key. It misses a difference as rarely as a cryptographic hash
+/// does, and is many times faster than SHA-256 on processors without instructions for that.
+final class EntryDigester {
+  // The Glibc module lacks these.
+  private static let seekData: Int32 = 3
+  private static let noAccessTime: Int32 = 0o1_000_000
+  #if arch(arm64)
+    private static let direct: Int32 = 0o200_000
+  #else
+    private static let direct: Int32 = 0o40_000
+  #endif
+  private static let chunkBytes = 256 << 10
+
+  private let key: SymmetricKey
+  private let readsDisk: Bool
+  /// So that a repair, which reads through the page cache, sees what the disk has.
+  var dropsCache = false
+  private let cancellation: ThreadCancellation
+  /// Aligned for direct reads.
+  private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 4096)
+  private let zeros = [UInt8](repeating: 0, count: chunkBytes)
+
+  init(key: SymmetricKey, readsDisk: Bool, cancellation: ThreadCancellation) {
+    self.key = key
+    self.readsDisk = readsDisk
+    self.cancellation = cancellation
+  }
+
+  deinit { buffer.deallocate() }
+
+  /// Times and extended attributes are left out, because file systems differ in what they keep of those.
+  func digest(of entry: Inode) throws -> Data {
+    try cancellation.check()
+    let stamp = try FileStamp(entry)
+    var hash = SHA256()
+    hash.update(data: Data("\(stamp.mode) \(stamp.uid) \(stamp.gid) \(stamp.deviceNumber) ".utf8))
+    switch stamp.type {
+    case S_IFREG: try addContents(of: entry, size: stamp.version.size, to: &hash)
+    case S_IFLNK: hash.update(data: try entry.linkTarget())
+    case S_IFDIR:
+      let names = try entry.names().filter { !StagedPath.isStaging($0) }
+      for name in names.sorted(by: { $0.lexicographicallyPrecedes($1) }) { hash.update(data: name + [0]) }
+    default: break
+    }
+    return Data(hash.finalize().prefix(16))
+  }
+
+  /// Chunks of zeros are left out, so a hole equals written zeros, and costs no read.
+  private func addContents(of entry: Inode, size: Int, to hash: inout SHA256) throws {
+    let file = try open(entry)
+    defer {
+      if dropsCache { posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED) }
+      withExtendedLifetime(file) {}
+    }
+    hash.update(data: Data("\(size) ".utf8))
+    var offset = 0
+    while offset < size {
+      try cancellation.check()
+      let data = lseek(file.descriptor, offset, Self.seekData)
+      if data < 0, errno == ENXIO { return }
+      offset = max(offset, data / Self.chunkBytes * Self.chunkBytes)
+      let chunk = UnsafeRawBufferPointer(rebasing: buffer.prefix(try read(file, at: offset, before: size)))
+      if !chunk.isEmpty, let start = chunk.baseAddress, memcmp(start, zeros, chunk.count) != 0 {
+        let position = withUnsafeBytes(of: UInt64(offset).littleEndian) { Array($0) }
+        let nonce = try ChaChaPoly.Nonce(data: position + [0, 0, 0, 0])
+        hash.update(data: try ChaChaPoly.seal(Data(), using: key, nonce: nonce, authenticating: chunk).tag)
+      }
+      offset += Self.chunkBytes
+    }
+  }
+
+  private func open(_ entry: Inode) throws -> Inode {
+    defer { withExtendedLifetime(entry) {} }
+    let file = try Inode(Glibc.open(entry.path, O_RDONLY | O_CLOEXEC))
+    // Either may be refused: for the files of others on NFS, and on file systems without direct reads.
+    _ = fcntl(file.descriptor, F_SETFL, Self.noAccessTime)
+    if readsDisk { _ = fcntl(file.descriptor, F_SETFL, fcntl(file.descriptor, F_GETFL) | Self.direct) }
+    return file
+  }
+
+  /// - Returns: how much of the buffer it has filled.
+  private func read(_ file: Inode, at offset: Int, before size: Int) throws -> Int {
+    var done = 0
+    while done < min(Self.chunkBytes, size - offset) {
+      let rest = UnsafeMutableRawBufferPointer(rebasing: buffer.dropFirst(done))
+      let got = try FileDescriptor(rawValue: file.descriptor).read(fromAbsoluteOffset: Int64(offset + done), into: rest)
+      if got == 0 { break }
+      done += got
+    }
+    return done
+  }
+}

@@ -1,0 +1,81 @@
+package import ClusterModel
+
+/// Decides which part of a replica the next copy compares, and remembers the results. Pure.
+///
+/// Each entry has a fixed position from 0 to 1, by the hash of its path. A pass covers them in slices, one with each
+/// copy, so that it never keeps the standby from being updated.
+package struct VerificationLog: Codable, Equatable, Sendable {
+  private struct Pass: Codable, Equatable {
+    let began: NodeTime
+    var position = 0.0
+    var isClean = true
+  }
+
+  /// A pass takes up to a day, so each file is compared within a week.
+  private static let period = Duration.seconds(6 * 24 * 3600)
+  private static let longestPass = Duration.seconds(24 * 3600)
+
+  /// Names the replica that it is about.
+  package let subject: String
+  private var pass: Pass?
+  private var lastBegan: NodeTime?
+  private var verifiedAt: NodeTime?
+  private var differences: [String] = []
+  private var differenceCount = 0
+
+  package init(subject: String) { self.subject = subject }
+
+  package var isPassing: Bool { pass != nil }
+
+  package var result: ReplicaVerification {
+    var result = ReplicaVerification()
+    result.verifiedAt = verifiedAt?.date
+    result.differences = differences
+    result.differenceCount = differenceCount
+    return result
+  }
+
+  package mutating func beginPass(now: NodeTime) {
+    pass = Pass(began: now)
+    lastBegan = now
+  }
+
+  /// After a difference the next pass is due sooner, since only that can clear it.
+  package mutating func beginPassIfDue(now: NodeTime) {
+    let period = differenceCount == 0 ? Self.period : Self.longestPass
+    if pass == nil, lastBegan.map({ now.elapsed(since: $0) >= period }) ?? true { beginPass(now: now) }
+  }
+
+  /// - Parameters:
+  ///   - bytes: how much of the data a slice should have.
+  ///   - interval: between two slices.
+  /// - Returns: nil unless a pass is under way.
+  package func slice(ofAbout bytes: Int64, of totalBytes: Int64, every interval: Duration) -> Range<Double>? {
+    let width = max(Double(bytes) / Double(max(totalBytes, 1)), interval / Self.longestPass)
+    return pass.map { $0.position..<$0.position + width }
+  }
+
+  /// After a copy that found this slice equal.
+  package mutating func noteEqual(_ slice: Range<Double>) {
+    guard let current = pass, current.position == slice.lowerBound else { return }
+    pass?.position = slice.upperBound
+    guard slice.upperBound >= 1 else { return }
+    pass = nil
+    guard current.isClean else { return }
+    verifiedAt = current.began
+    differences = []
+    differenceCount = 0
+  }
+
+  /// The slice stays the next one, so its repair is proven by the same test.
+  package mutating func noteDifferences(_ names: [String]) {
+    if pass?.isClean != false {
+      differences = []
+      differenceCount = 0
+    }
+    pass?.isClean = false
+    let added = names.filter { !differences.contains($0) }
+    differenceCount &+= added.count
+    differences = Array((differences + added).prefix(ReplicaVerification.mostDifferences))
+  }
+}

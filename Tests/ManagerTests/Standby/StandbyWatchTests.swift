@@ -1,0 +1,109 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import DataRules
+@testable import Protection
+
+/// The data is on n1, and its standby on n2.
+struct StandbyWatchTests {
+  private let world: StandbyWorld
+  private var site: StandbySite { world.site }
+
+  init() throws {
+    world = try StandbyWorld()
+    try world.site.enable()
+  }
+
+  @Test func aCopyFromBeforeTheWriterWasHealthyIsNotReady() throws {
+    try world.pass(.seconds(16))
+    #expect(world.copies["n2"]?.isUsable == false)
+    #expect(world.conditions.map(\.summary) == ["volume rows has no standby yet: db has not been healthy yet"])
+    try world.pass(.seconds(10))
+    #expect(world.copies["n2"]?.isUsable == true, "it does not wait for the interval")
+    #expect(world.conditions.isEmpty)
+  }
+
+  @Test func aFailoverToSuchACopyWarns() throws {
+    try world.pass(.seconds(16))
+    try site.node("n1") { $0.state = .down }
+    let plan = try FailoverPlan(try #require(world.group), in: site.view)
+    #expect(plan.warnings(about: world.reading(on: "n2"), in: site.view).joined().contains("before its services"))
+  }
+
+  private func drainTheStandbysNode() throws {
+    try world.pass(.seconds(30))
+    world.firstCopyTime = .seconds(100)
+    try site.node("n2") {
+      $0.availability = .drain
+      $0.drainedByAdministrator = true
+    }
+    try world.pass(.seconds(20))
+    #expect(world.group?.standbyNode == "n3" && world.copies.keys.sorted() == ["n2"])
+    #expect(world.conditions.map(\.kind) == ["standby-pending"])
+  }
+
+  @Test func theOldCopyGoesOnlyWhenTheNewOneIsWhole() throws {
+    try drainTheStandbysNode()
+    try world.pass(.seconds(90))
+    #expect(world.group?.formerStandby == nil && world.copies.keys.sorted() == ["n3"])
+  }
+
+  @Test func untilThenAFailoverUsesIt() throws {
+    try drainTheStandbysNode()
+    try site.node("n1") { $0.state = .down }
+    try world.tick()
+    #expect(try world.failOver(in: site).copy?.isUsable == true)
+    #expect(site.view.volume("rows")?.nodeID == "n2" && site.view.node("n2")?.availability == .active)
+  }
+
+  @Test(arguments: [PrimaryFault.Kind.disk, .runtime, .mesh])
+  func aPrimaryThatCannotServeIsFailedOverWithALoss(_ kind: PrimaryFault.Kind) throws {
+    try world.pass(.seconds(30))
+    switch kind {
+    case .disk: world.readOnlyNodes = ["n1"]
+    case .runtime: try site.node("n1") { $0.runtimeProblem = "no answer" }
+    case .mesh: try cutPaths(of: "n1", to: ["n2", "n3"])
+    }
+    try world.tick()
+    #expect(world.group?.fault?.kind == kind && world.conditions.map(\.kind) == ["not-failed-over"])
+    #expect(try !world.failOver(in: site).request.isSwitchover)
+    #expect(world.group?.primary == "n2" && world.group?.standbyNode == "n3" && world.group?.fault == nil)
+    #expect(site.view.task("db.1")?.status.state == .orphaned)
+  }
+
+  @Test(arguments: [("n1", ["n2"]), ("n2", ["n1", "n3"])] as [(NodeID, [NodeID])])
+  func otherBrokenPathsAreNoFaultOfThePrimary(_ node: NodeID, _ peers: [NodeID]) throws {
+    try cutPaths(of: node, to: peers)
+    try world.tick()
+    #expect(world.group?.fault == nil)
+  }
+
+  @Test func aDiskFaultOutlastsTheLeaderAndEndsWithTheRepair() throws {
+    world.readOnlyNodes = ["n1"]
+    try world.pass(.seconds(4))
+    world.newLeader()
+    try world.align(site)
+    #expect(world.group?.fault?.kind == .disk)
+    world.readOnlyNodes = []
+    try world.pass(.seconds(4))
+    #expect(world.group?.fault == nil)
+  }
+
+  @Test func dataOnTheOnlyManagerNeedsABackupOfTheState() throws {
+    for node in ["n2", "n3"] as [NodeID] { try site.node(node) { $0.roles = [.worker] } }
+    #expect(try site.enable().contains("backup of the cluster's state"))
+    try world.pass(.seconds(30))
+    #expect(world.conditions.map(\.kind) == ["standby-needs-backup"])
+    var record = BackupRecord(BackupRecord.state, at: "d")
+    record.succeededAt = site.now
+    site.view.set(record)
+    #expect(world.conditions.isEmpty)
+  }
+
+  private func cutPaths(of node: NodeID, to peers: [NodeID]) throws {
+    var faults = NodeFaults()
+    faults.unreachablePeers = peers
+    try site.node(node) { $0.faults = faults }
+  }
+}
