@@ -87,7 +87,7 @@ struct DataReport {
       guard let old = base.service(service.id) else { return true }
       return old.revision != service.revision || old.spec.mode.replicas ?? 0 < service.spec.mode.replicas ?? 0
     }
-    guard let service = grown ?? (isAnyNew ? services.first : nil) else { return [] }
+    guard let service = grown ?? (isAnyNew || !orphans.isEmpty ? services.first : nil) else { return [] }
     return survey.silent.sorted().map { node in
       let text = "node \(node) could not be asked for data that is newer than the restored backup"
       let advice = "when it is back, look for unknown volumes in 'warren volume list'"

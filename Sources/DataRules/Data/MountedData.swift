@@ -91,7 +91,7 @@ package struct MountResolver {
         && !$0.spec.container.covers(target)
     }
     if !ofImage.isEmpty { return ofImage.contains { $0.status.anonymousVolumes.contains(target) } }
-    return !service.revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
+    return !service.hasDropped(anonymousVolume: target)
   }
 
   /// Where the slot has anonymous volumes.

@@ -182,8 +182,15 @@ struct PathPlacement {
     }
     // Further slots were asked to spread, so they only take what a slot has had.
     if claimant.slot > 1 { return try home ?? pin ?? ofStack.first ?? evidentNode(of: path, for: claimant, in: view) }
-    if let first = ofStack.first { return ofStack.first { $0 == home } ?? first }
-    if let home { return home }
+    if let home, ofStack.isEmpty || ofStack.contains(home) { return home }
+    if let first = ofStack.first {
+      // Paths above or below it on several nodes do not say which of those it belongs to.
+      let isOwnPath = PathRecords(view.volumes)[path].contains { $0.nodeID == first }
+      if !isOwnPath, claimant.slot == 0 || service.dataSlots.count == 1 {
+        try requireOne(of: ofStack, path, for: claimant)
+      }
+      return first
+    }
     if let pin, knownNodes(of: path, for: claimant, in: view).contains(pin) { return pin }
     if let node = try evidentNode(of: path, for: claimant, in: view) { return node }
     // Without records, because the claims of this deploy are not all made yet.

@@ -42,6 +42,10 @@ package enum VolumeRecords {
   ) throws -> [Finding] {
     try repoint(volume, to: VolumeID.random().rawValue, on: nil, now: now, in: &transaction)
     try noteDiscard(of: volume, now: now, in: &transaction)
+    if let path = volume.options.boundPath, let node = volume.nodeID {
+      let text = "the files of volume \(volume.name) stay in \(path) on node \(node)"
+      return [ClusterVolume(id: "", path: path, on: node).finding(.dataLeftBehind, text)]
+    }
     guard volume.hasData, volume.options.isEmpty else { return [] }
     let advice = "to get it back while that node is in the cluster: warren volume adopt \(volume.dataID)"
     return [volume.finding(.dataLeftBehind, "the data of \(volume.placeText) is left behind; \(advice)")]

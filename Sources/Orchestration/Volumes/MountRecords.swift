@@ -45,6 +45,12 @@ extension ClusterService {
 
   package var volumeSources: [String] { (spec.task.namedVolumes + previousVolumes).map(\.source) }
 
+  /// Whether only an earlier template asks for an anonymous volume there.
+  package func hasDropped(anonymousVolume target: String) -> Bool {
+    spec.task.container.mount(at: target) == nil
+      && revisions.contains { $0.task.container.mount(at: target)?.isAnonymousVolume == true }
+  }
+
   /// In lower case, without those whose name depends on the node or the task.
   package func volumeNames(ofSlot slot: Int) -> [String] {
     let template = TaskTemplate(service: id, name: spec.name, slot: slot)

@@ -114,7 +114,9 @@ package struct VolumeBinder {
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
-        if !mount.readOnly { demand.unpinned = demand.unpinned ?? first }
+        guard !mount.readOnly, demand.unpinned.map({ outranks(first, $0, of: task) }) ?? true else { continue }
+        demand.unpinned = first
+        demand.preferred = first.nodeID
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
       } else {
@@ -136,6 +138,13 @@ package struct VolumeBinder {
     if !standbys.isEmpty { demand.avoided.formUnion(nodesWithoutStandbys) }
     if standbys.contains(where: { $0.failover == .auto }) { demand.avoided.formUnion(vitalManagers) }
     return demand
+  }
+
+  /// A slot whose path and anonymous volume are on two nodes follows the one that it still mounts, or has used last.
+  private func outranks(_ path: ClusterVolume, _ other: ClusterVolume, of task: ClusterTask) -> Bool {
+    guard let target = other.owner?.target, other.nodeID != path.nodeID else { return false }
+    return service(task.serviceID)?.hasDropped(anonymousVolume: target) == true
+      || path.usedAt ?? .epoch > other.usedAt ?? .epoch
   }
 
   /// A deploy leaves a path without a claim when no node fits. Its writers then follow the first that is placed.

@@ -88,7 +88,7 @@ extension DataCluster {
       let before = view
       let findings = try update { try plan.release(volume, in: &$0) }
       let directory = volume.directory
-      if volume.options.isEmpty { try judge.checkRelease(of: directory, on: node, before, findings) }
+      try judge.checkRelease(of: directory, on: node, before, findings)
       judge.noteGivenUp(volume.name, at: directory, on: node)
       return findings
     }

@@ -46,10 +46,11 @@ extension DataJudge {
     let before = change.before
     let findings = change.findings
     let services = change.after.services.filter { !$0.deleting }.sorted { $0.spec.name < $1.spec.name }
+    for name in change.services { readerWarnings[name] = nil }
     for finding in findings where [.dataShared, .dataMissing].contains(finding.kind) {
       let users = change.after.services.filter { $0.spec.mounts(finding, readOnly: finding.kind == .dataMissing) }
       let names = users.map(\.spec.name)
-      if finding.kind == .dataMissing { warnedReaders.formUnion(names) }
+      for name in names where finding.kind == .dataMissing { readerWarnings[name, default: []].append(finding) }
       for name in names where change.services.contains(name) && finding.kind == .dataShared {
         sharers.formUnion(names.map { [name, $0] })
       }
@@ -81,11 +82,11 @@ extension DataJudge {
         if hasNewImage, use.target == DataService.imageVolume { continue }
         // It was brought back, and its slot has not mounted it since.
         if use.name.kind == .anonymous, account.entries[use.name]?.isConfirmed == false { continue }
-        // A restored store cannot know what a silent node has.
         guard let place = place(of: use.name), account.entries[use.name]?.isSaid == false,
-          place.machine.isConnected || !hasRestored,
           !isUsed(place, as: use.name, by: kept)
         else { continue }
+        // A restored store cannot know what a silent node has, so it names the node.
+        if hasRestored, namesSilentNode(of: place, findings) { continue }
         throw DataViolation(.said, "\(use.name) is left behind on \(place.machine.id), and the command does not say so")
       }
     }
@@ -183,14 +184,19 @@ extension DataJudge {
     findings.contains { kinds.contains($0.kind) && place?.isNamed(by: $0) == true }
   }
 
-  /// Lets the name have other data from now on. Of a node that does not answer, a finding can name only the node.
+  /// Lets the name have other data from now on.
   func release(_ name: DataName, ifSaidIn findings: [Finding]) {
     guard let place = place(of: name) else { return }
-    let namesNode = findings.contains {
-      $0.kind == .dataMissing && $0.node.map(place.machine.names.contains) ?? (place.machine.names.count > 1)
-    }
-    if mentions(findings, [.dataLeftBehind], place) || namesNode && !place.machine.isConnected {
+    if mentions(findings, [.dataLeftBehind], place) || namesSilentNode(of: place, findings) {
       account.entries[name] = nil
     }
+  }
+
+  /// Of a node that does not answer, a finding can name only the node.
+  private func namesSilentNode(of place: Place, _ findings: [Finding]) -> Bool {
+    !place.machine.isConnected
+      && findings.contains {
+        $0.kind == .dataMissing && $0.node.map(place.machine.names.contains) ?? (place.machine.names.count > 1)
+      }
   }
 }

@@ -66,7 +66,7 @@ extension DataJudge {
 
   func checkRelease(of directory: String, on node: NodeID, _ view: StoreView, _ findings: [Finding]) throws {
     let wanted = view.services.filter { !$0.deleting }.flatMap { uses(of: $0) }.filter(\.isWritten).map(\.name)
-    for name in wanted where name.kind == .volume && directory != DataMount.device {
+    for name in wanted where name.kind == .volume {
       guard let place = place(of: name), place.directory == directory, place.machine.id == node else { continue }
       if mentions(findings, [.dataLeftBehind], place) { continue }
       throw DataViolation(.said, "\(name) is released, and the command does not say where its data is")

@@ -33,8 +33,8 @@ final class DataJudge {
   var live: Set<Marker> = []
   /// Pairs of services that one file has declared, or whose sharing a command has warned of.
   var sharers: Set<Set<String>> = []
-  /// Services that were warned of a path which they read.
-  var warnedReaders: Set<String> = []
+  /// By service: the warnings about what it reads. They count until it is changed again.
+  var readerWarnings: [String: [Finding]] = [:]
   /// The scopes of which the operator has given up a path, so that those above and below it may be elsewhere.
   var splitScopes: Set<String> = []
   /// Services that have not been deployed since a machine changed its name. Only a deploy follows it.
@@ -219,7 +219,9 @@ final class DataJudge {
     let violation = DataViolation(.progress, "\(task.displayName) waits: \(task.status.message)")
     if let container = machines.flatMap(\.containers).first(where: { $0.task.id == task.id }) {
       // With every disk mounted, only a restored store can name data that its node does not have.
-      guard container.obstacle == .missingData, hasRestored else { throw violation }
+      guard case .missingData(let target) = container.obstacle, hasRestored else { throw violation }
+      let place = uses(of: task).first { $0.target == target }.flatMap { self.place(of: $0.name) }
+      if place?.isInReach == true, !mentions(restoreFindings, [.dataLeftBehind], place) { throw violation }
       return
     }
     let places = uses(of: task).compactMap { place(of: $0.name) }
@@ -245,7 +247,7 @@ final class DataJudge {
   /// A reader sees what a service of its stack writes.
   private func checkReads(of container: ModelMachine.Container, on machine: ModelMachine, _ view: StoreView) throws {
     let task = container.task
-    for use in uses(of: task) where !use.isWritten && !warnedReaders.contains(task.serviceName) && task.slot > 0 {
+    for use in uses(of: task) where !use.isWritten && task.slot > 0 {
       let writers = machines.filter { other in
         other.containers.contains { $0.isRunning && uses(of: $0.task).contains { $0.isWritten && $0.name == use.name } }
       }
@@ -253,7 +255,8 @@ final class DataJudge {
       let found = container.directories[use.target].flatMap { machine.disk.markers[$0] }
       // Replicas that were asked to spread have a directory each, and any of them will do.
       let isReplica = found.flatMap { names[$0] }?.contains { $0.scope.hasPrefix("\(use.name.scope)_") } == true
-      if found == marker || isReplica { continue }
+      let isWarned = mentions(readerWarnings[task.serviceName] ?? [], [.dataMissing], place(of: marker))
+      if found == marker || isReplica || isWarned { continue }
       throw DataViolation(.sameData, "\(task.displayName) does not see #\(marker), which is written to \(use.name)")
     }
   }

@@ -6,7 +6,10 @@ import ClusterModel
 
 /// A worker, as far as data is concerned. It follows `Agent`, `PathGuard` and `VolumeDirectories`.
 final class ModelMachine {
-  enum Obstacle { case writer, missingData }
+  enum Obstacle: Equatable {
+    case writer
+    case missingData(target: String)
+  }
 
   struct Container {
     var task: ClusterTask
@@ -122,14 +125,14 @@ final class ModelMachine {
     for binding in task.paths where bug != .makesMissingPaths {
       let hadData = !binding.isNew || wasMounted || disk.notes.contains { $0.dataID == binding.dataID }
       if hadData, disk.isMissing(binding.path, notedAs: binding.dataID) {
-        return .missingData
+        return .missingData(target: binding.target)
       }
     }
     for binding in Self.bindings(of: task) where binding.options.isEmpty {
       let copy = disk.copy(binding.dataID)
-      if copy?.deletedAt != nil { return .missingData }
+      if copy?.deletedAt != nil { return .missingData(target: binding.target) }
       guard copy == nil, !binding.isNew || wasMounted, bug != .makesMissingVolumes else { continue }
-      return .missingData
+      return .missingData(target: binding.target)
     }
     return nil
   }
