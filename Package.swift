@@ -207,14 +207,14 @@ let package = Package(
     library(
       "Stacks",
       [
-        "ClusterModel", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore", "OCI", "Orchestration",
-        "WarrenAPI", "WarrenProto", .logging, .metrics, .lifecycle,
+        "ClusterModel", "ClusterSecurity", "ClusterStore", "Consensus", "DataRules", "Ingress", "ManagerCore", "OCI",
+        "Orchestration", "WarrenAPI", "WarrenProto", .logging, .metrics, .lifecycle, .protobuf,
       ]),
     library(
       "Protection",
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "DataRules", "ManagerCore", "Orchestration", "Restic",
-        "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
+        "Stacks", "WarrenAPI", "WarrenProto", .logging, .nioConcurrency, .protobuf,
       ]),
     library(
       "NodeMembership",
@@ -248,7 +248,7 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
-        "Leader", "Orchestration",
+        "Leader", "Orchestration", .asyncAlgorithms,
         "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),

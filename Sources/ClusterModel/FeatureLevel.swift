@@ -80,6 +80,7 @@ extension TaskSpec {
 extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
     if standbys.values.contains(where: { $0.bandwidth != nil }) { return .verification }
+    if backups.values.contains(where: { !$0.verify.isEmpty }) { return .verification }
     if !https.isEmpty { return .availability }
     if !standbys.isEmpty { return .availability }
     if !backups.isEmpty { return .safeguards }

@@ -37,6 +37,11 @@ package struct Finding: Hashable, Sendable {
     case overwritten
     /// Between Compose's and Swarm's.
     case lifeCycleChanged
+    /// In a drill, the service has passed its checks on restored data.
+    case drillHealthy = 50
+    /// It has started, but it has no check or lacks its data.
+    case drillStarted
+    case drillSkipped
     /// What a standby covers, or why it would not help.
     case standby = 100
     /// The ingress cannot serve one of its host names.
@@ -68,8 +73,8 @@ package struct Finding: Hashable, Sendable {
   package var severity: Severity {
     switch kind {
     case .created, .updated, .deleted, .pruned, .kept, .moved, .disowned, .dataKept, .dataNew: .info
-    case .portYielded: .info
-    case .standby: .warning
+    case .portYielded, .drillHealthy: .info
+    case .standby, .drillStarted, .drillSkipped: .warning
     case .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged: .warning
     case .missingExternal, .unplaceable, .orphaned, .dataLeft: .warning
     case .dataLeftBehind, .dataMissing, .dataShared, .dataFound: .warning

@@ -179,7 +179,10 @@ extension BackupDestination: StoreObject {
   }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.backupDestinations }
   package var uniqueKeys: [String] { [name.lowercased(), "repository/\(repository)"] }
-  package var requiredFeatureLevel: FeatureLevel { .safeguards }
+  package var requiredFeatureLevel: FeatureLevel {
+    let hasDefaults = verifyEvery == Self.defaultVerifyEvery && drillSchedule.isEmpty && bandwidth == 0
+    return hasDefaults && isPrunedAutomatically ? .safeguards : .verification
+  }
 }
 
 extension ClusterNetwork: StoreObject {
@@ -199,7 +202,7 @@ extension AlertReceiver: StoreObject {
   package static let storeCases = StoreCases(kind: .alert, change: StoreChange.alert) { .alertReceiver($0.wire) }
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.alertReceivers }
   package var uniqueKeys: [String] { [name.lowercased()] }
-  package var requiredFeatureLevel: FeatureLevel { .safeguards }
+  package var requiredFeatureLevel: FeatureLevel { format == .email ? .verification : .safeguards }
 }
 
 extension ACMEAccount: StoreObject {
@@ -238,7 +241,7 @@ extension ClusterOperation: StoreObject {
   package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.operations }
   package var requiredFeatureLevel: FeatureLevel {
     switch kind {
-    case .importVolume, .deleteVolume, .undeleteVolume: .verification
+    case .importVolume, .deleteVolume, .undeleteVolume, .drill: .verification
     case .failOver: .availability
     case .restoreBackup: .safeguards
     default: .operations

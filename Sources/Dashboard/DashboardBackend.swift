@@ -9,7 +9,7 @@ package protocol DashboardBackend: Sendable {
 
 /// What a page subscribes to: always `cluster`, and at most one more for its view.
 package enum DashboardFeed: Sendable, Equatable {
-  case cluster, peers, volumes, events
+  case cluster, peers, volumes, events, protection
   case service(String)
   case logs(service: String)
   case stackLogs(String)
@@ -20,6 +20,7 @@ package enum DashboardFeed: Sendable, Equatable {
     case ("peers", _): self = .peers
     case ("volumes", _): self = .volumes
     case ("events", _): self = .events
+    case ("protection", _): self = .protection
     case ("service", let service?): self = .service(service)
     case ("logs", let service?): self = .logs(service: service)
     case ("stack-logs", let stack?): self = .stackLogs(stack)

@@ -23,6 +23,7 @@ package struct DashboardCluster: DashboardBackend {
     case .cluster: await feeds.overview()
     case .peers: await feeds.peers()
     case .volumes: await feeds.volumes()
+    case .protection: await feeds.protection()
     case .events: await StaleReads.allowed { await feeds.events() }
     case .service(let name): await feeds.service(name)
     case .logs(let service): await feeds.logs { [service] }

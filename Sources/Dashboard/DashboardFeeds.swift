@@ -54,13 +54,25 @@ struct DashboardFeeds: Sendable {
 
   func volumes() async {
     // Sizes are costly to measure, while the age of a standby has to be current.
-    async let standbys: Void = part("standbys", every: .seconds(2)) { client in
+    async let standbys: Void = standbys()
+    await part("volumes", watching: [.volume], every: .seconds(60)) {
+      try await $0.allVolumes(sizes: true, call).json()
+    }
+    await standbys
+  }
+
+  func protection() async {
+    async let standbys: Void = standbys()
+    await part("backups", every: .seconds(5)) { try await $0.backups(call).map(EncodableMessage.init).json() }
+    await standbys
+  }
+
+  private func standbys() async {
+    await part("standbys", every: .seconds(2)) { client in
       var list = try await client.allVolumes(paths: true, call)
       list.volumes.removeAll { !$0.hasStandbyStatus }
       return try list.json()
     }
-    await part("volumes", watching: [.volume], every: .seconds(60)) { try await $0.allVolumes(sizes: true, call).json() }
-    await standbys
   }
 
   func service(_ name: String) async {

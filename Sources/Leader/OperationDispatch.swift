@@ -25,10 +25,13 @@ struct OperationDispatch: OperationPerformer {
       try await BackupRestorer(context: context, id: id, request: request, sources: backups).run()
     case .failOver(let request, _):
       try await FailoverRunner(context: context, id: id, request: request, revoke: revokeLeases).run()
+    case .drill(let drill, _):
+      try await DrillRunner(context: context, id: id).run(drill, of: operation.subject, sources: backups)
     }
   }
 
   func cleanUp(after id: OperationID) async throws {
+    if context.store.view.operation(id)?.kind == .drill { try await DrillRunner(context: context, id: id).removeCopy() }
     try await context.settlePaths(of: id)
     try await context.collectGarbage(of: id)
   }
@@ -36,5 +39,6 @@ struct OperationDispatch: OperationPerformer {
   func release(_ operation: inout ClusterOperation, in transaction: inout StoreTransaction) throws {
     try FailoverRunner.withdrawPromotion(of: &operation, in: &transaction)
     try StackOperations.endDeletion(operation, in: &transaction)
+    try Drills.end(operation, in: &transaction)
   }
 }

@@ -34,6 +34,9 @@ struct ImageCopy: Sendable {
     return false
   }
 
+  /// - Returns: nil when no source offers it.
+  func archive() async -> AsyncThrowingStream<[UInt8], any Error>? { await firstOffer(except: [])?.archive }
+
   private func firstOffer(except failed: Set<NodeID>) async -> Offer? {
     await withTaskGroup(of: Offer?.self) { group in
       for (node, source) in sources where !failed.contains(node) {

@@ -4,6 +4,7 @@ import ClusterStore
 import Conditions
 package import GRPCCore
 import NodeMembership
+import Protection
 import SwiftProtobuf
 import WarrenAPI
 package import WarrenProto
@@ -28,6 +29,7 @@ extension ManagerAPI {
       $0.silences = AlertRules.silences(at: store.now(), in: view).map(\.wire)
       $0.nodes = UInt32(clamping: view.nodes.count)
       $0.services = UInt32(clamping: view.services.count)
+      $0.gaps = ProtectionGaps.find(in: view)
     }
   }
 
@@ -39,7 +41,11 @@ extension ManagerAPI {
       try AlertRules.add(receiver, url: request.url, sealer: sealer, in: &transaction)
       return receiver.id.rawValue
     }
-    return try .with { $0.alert = try AlertRules.findAlertReceiver(id, in: store.view).answer }
+    let warning = await alertSender?.probe(request.url)
+    return try .with {
+      $0.alert = try AlertRules.findAlertReceiver(id, in: store.view).answer
+      $0.warning = warning ?? ""
+    }
   }
 
   package func listAlerts(

@@ -23,7 +23,7 @@ extension ManagerAPI {
       try await once(method, request.requestID) { transaction in
         var destination = try BackupDestination(request, in: transaction.view)
         if let trial { destination.sealedCredentials = try sealer.seal(trial.credentials, in: transaction.view) }
-        try BackupRecords.store(destination, in: &transaction)
+        try BackupRecords.store(destination, sharesDisk: trial?.sharesDisk, in: &transaction)
         return destination.id.rawValue
       }
       response.triedNodes = trial?.nodes.map(\.rawValue) ?? []
@@ -81,29 +81,17 @@ extension ManagerAPI {
     let runs = try BackupRun.select(
       destination: request.destination, volume: request.volume, stack: request.stack, in: try await currentView())
     try await context.whileConnected {
-      for run in runs {
-        try await run.perform(try backupContext()) { try await response.write($0.wire(at: run.destination.name)) }
+      try await withThrowingDiscardingTaskGroup { group in
+        for run in runs {
+          group.addTask {
+            try await run.perform(try backupContext()) { try await response.write($0.wire(at: run.destination.name)) }
+          }
+        }
       }
     }
   }
 
-  package func checkBackups(
-    request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
-  ) async throws {
-    let destinations = try await currentView().findBackupDestinations(request.destination)
-    try await context.whileConnected {
-      for destination in destinations {
-        var progress = BackupProgress(destination.repository, step: "checking")
-        try await response.write(progress.wire(at: destination.name))
-        let repository = BackupRepository(destination, try backupContext())
-        progress.result = try await repository.check(readingData: request.readData)
-        progress.step = "checked"
-        try await response.write(progress.wire(at: destination.name))
-      }
-    }
-  }
-
-  private func backupContext() throws(WarrenError) -> BackupContext {
+  func backupContext() throws(WarrenError) -> BackupContext {
     if let backups { return backups }
     throw WarrenError(.failedPrecondition, "this manager was started without backups; ask another manager")
   }

@@ -7,6 +7,7 @@ package import GRPCCore
 import ManagerCore
 import NIOConcurrencyHelpers
 import OCI
+import Protection
 import Stacks
 import SwiftProtobuf
 import WarrenAPI
@@ -107,9 +108,15 @@ extension ManagerAPI {
     guard let name = try? ImageReference(request.reference).description else { return }
     let copy = imageCopy(of: name, to: id, in: view)
     // A node turns to the registry after five seconds of silence, and a source may be on a slow link.
-    if copy.record != nil, !copy.sources.isEmpty { try await response.write(.init()) }
+    let backups = copy.record.map { ImageBackups.sources(of: $0, in: view) } ?? []
+    if copy.record != nil, !copy.sources.isEmpty || !backups.isEmpty { try await response.write(.init()) }
     let isCopied = try await context.whileConnected {
-      try await copy.run(to: target) { source in try await response.write(.with { $0.sourceNodeID = source.rawValue }) }
+      let announce = { (source: String) in try await response.write(.with { $0.sourceNodeID = source }) }
+      if try await copy.run(to: target, onStart: { try await announce($0.rawValue) }) { return true }
+      guard let record = copy.record, let first = backups.first else { return false }
+      try await announce("backup \(first.name)")
+      try await restore(record, from: backups, to: target)
+      return true
     }
     if isCopied, let record = copy.record {
       try await store.update { try ImageRecords.noteCopy(of: record, to: id, in: &$0) }

@@ -15,6 +15,7 @@ extension ManagerAPI {
     try view.require(.safeguards)
     var restore = try RestoreRequest(wire: request.restore)
     try restore.validate()
+    if restore.acceptsRewritten { try view.require(.verification) }
     restore.node = try restore.node.map { try view.findNode($0.rawValue).id }
     var plan: RestorePlan?
     // A repeated request is answered from its record.

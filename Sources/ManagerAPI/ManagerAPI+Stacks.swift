@@ -49,12 +49,19 @@ extension ManagerAPI {
     let stack = try view.findStack(request.name)
     return .with {
       $0.stack = stack.wire
+      $0.stack.sealedFiles = .init()
       $0.deploys = view.deploys(of: stack).reversed().map { deploy in
         var answer = Self.answer(deploy)
         answer.failed = DeployHistory.hasFailed(deploy, of: stack, in: view)
         return answer
       }
     }
+  }
+
+  package func getStackFiles(
+    request: Warren_V1_GetStackRequest, context: ServerContext
+  ) async throws -> Warren_V1_GetStackFilesResponse {
+    try ProjectFiles.files(ofStack: request.name, sealer: sealer, in: try await currentView())
   }
 
   private func preview(_ requested: Deploy) async throws -> Warren_V1_ApplyServicesResponse {

@@ -63,6 +63,7 @@ struct RPCPolicy: Sendable {
     "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),
 
     "GetStack": RPCPolicy(.admins),
+    "GetStackFiles": RPCPolicy(.admins),
     "RollBackStack": RPCPolicy(.admins, .forwardedToLeader),
     "DeleteStacks": RPCPolicy(.admins),
     "StartVolumeMove": RPCPolicy(.admins),
@@ -129,6 +130,9 @@ struct RPCPolicy: Sendable {
     "ListBackupSnapshots": RPCPolicy(.admins, .forwardedToLeader),
     "RunBackup": RPCPolicy(.admins, .forwardedToLeader),
     "CheckBackups": RPCPolicy(.admins, .forwardedToLeader),
+    "RepairBackups": RPCPolicy(.admins, .forwardedToLeader),
+    "PruneBackups": RPCPolicy(.admins, .forwardedToLeader),
+    "StartDrills": RPCPolicy(.admins),
 
     "CreateVolume": RPCPolicy(.admins),
     "UpdateVolume": RPCPolicy(.admins),

@@ -36,15 +36,32 @@ extension Restic {
   private static let stallTimeout = Duration.seconds(20 * 60)
 
   /// Saves a directory or a file.
+  /// - Parameter rereadsAll: no file is taken for unchanged.
   /// - Throws: also `Incomplete`.
   package func backUp(
-    _ path: String, as snapshot: BackupSnapshot, progress: @escaping Progress = { _, _ in }
+    _ path: String, as snapshot: BackupSnapshot, rereadsAll: Bool = false, progress: @escaping Progress = { _, _ in }
   ) async throws -> Saved {
     let url = URL(filePath: path)
-    let arguments = backupArguments(url.lastPathComponent, as: snapshot)
+    var arguments = backupArguments(url.lastPathComponent, as: snapshot)
+    if rereadsAll { arguments.insert("--force", at: 1) }
+    return try await backUp(arguments, in: url.deletingLastPathComponent().path, as: snapshot, progress: progress)
+  }
+
+  /// Saves a stream as a file. If the source or this process fails, a snapshot of a part may be left.
+  package func backUp(
+    from source: @escaping ArchiveSource, named name: String, as snapshot: BackupSnapshot
+  ) async throws -> Saved {
+    let arguments = backupArguments(name, as: snapshot).dropLast(2) + ["--stdin", "--stdin-filename=\(name)"]
+    return try await backUp(Array(arguments), in: "/", input: source, as: snapshot) { _, _ in }
+  }
+
+  private func backUp(
+    _ arguments: [String], in directory: String, input: ArchiveSource? = nil, as snapshot: BackupSnapshot,
+    progress: @escaping Progress
+  ) async throws -> Saved {
     let reading = Collected(Reading())
     let exit = try await withCancellation(when: { try await stall(of: reading) }) {
-      try await runUnlocked(arguments, in: url.deletingLastPathComponent().path, timeout: Self.longTimeout * 15) {
+      try await runUnlocked(arguments, in: directory, input: input, timeout: Self.longTimeout * 15) {
         if let status = Self.read($0, into: reading) { progress(status.bytesDone ?? 0, status.totalBytes ?? 0) }
       }
     }

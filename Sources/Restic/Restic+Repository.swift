@@ -15,16 +15,55 @@ extension Restic {
   package func snapshots(_ ids: [String] = []) async throws -> [BackupSnapshot] {
     let json = try await output(of: ["snapshots", "--json", "--no-lock"] + ids, timeout: .seconds(300))
     let listed: [BackupSnapshot.Listed]? = try decode(json)
-    return (listed ?? []).compactMap(BackupSnapshot.init).sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+    // On an append-only server, tagging a snapshot leaves its original.
+    let tagged = (listed ?? []).filter { $0.tags?.contains(BackupSnapshot.incompleteTag) == true }
+    let originals = Set(tagged.compactMap(\.original))
+    var snapshots = (listed ?? []).compactMap(BackupSnapshot.init)
+    for index in snapshots.indices where originals.contains(snapshots[index].id) {
+      snapshots[index].isIncomplete = true
+    }
+    return snapshots.sorted { ($0.time, $0.id) < ($1.time, $1.id) }
   }
 
   /// Removes snapshots, and the data that no other needs. No backup can run meanwhile.
   package func prune(forgetting ids: [String]) async throws {
-    for start in stride(from: 0, to: ids.count, by: 1000) { try await run(["forget"] + ids[start...].prefix(1000)) }
+    try await forget(ids)
     try await run(["prune"])
   }
 
-  package func check(readingData: Bool) async throws { try await run(["check"] + (readingData ? ["--read-data"] : [])) }
+  package func forget(_ ids: [String]) async throws {
+    if ids.isEmpty { return }
+    for start in stride(from: 0, to: ids.count, by: 1000) {
+      let exit = try await runUnlocked(["forget"] + ids[start...].prefix(1000), timeout: Self.longTimeout)
+      if exit.status != 0, !repository.hasPrefix("rest:") || exit.messages.isLocked {
+        throw exit.messages.error(status: exit.status, repository: repository)
+      }
+    }
+    // restic 0.18 exits with 0 when a server refuses the deletions.
+    guard repository.hasPrefix("rest:"), try await !Set(snapshotIDs()).isDisjoint(with: ids) else { return }
+    throw appendOnly
+  }
+
+  /// Also those that cannot be read, or that Warren did not make.
+  func snapshotIDs() async throws -> [String] {
+    let text = String(decoding: try await output(of: ["list", "snapshots", "--no-lock"]), as: UTF8.self)
+    return text.components(separatedBy: "\n").filter { $0.count == 64 && $0.allSatisfy(\.isHexDigit) }
+  }
+
+  var appendOnly: WarrenError {
+    WarrenError(
+      .failedPrecondition,
+      "\(repository) refuses deletions; start its server without --append-only, repeat the command, and turn that on")
+  }
+
+  /// Whether the repository is a directory on the file system of this path.
+  package func sharesDisk(with path: String) -> Bool {
+    func device(of path: String) -> dev_t? {
+      var status = stat()
+      return stat(path, &status) == 0 ? status.st_dev : nil
+    }
+    return repository.hasPrefix("/") && device(of: repository).map { $0 == device(of: path) } == true
+  }
 
   /// Opens or creates both repositories of a destination, and gives that of the volumes a key for the nodes.
   /// It is safe to repeat after an interruption.

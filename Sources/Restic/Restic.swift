@@ -29,6 +29,8 @@ package struct Restic: Sendable {
   package var cacheDirectory: String?
   /// How long to wait for a lock that is not stale.
   package var lockTimeout = Duration.seconds(60)
+  /// In bytes per second; 0 for no limit.
+  package var bandwidth: Int64 = 0
 
   package init(_ access: BackupAccess, _ part: Part) {
     self.access = access
@@ -58,12 +60,13 @@ package struct Restic: Sendable {
   }
 
   func runUnlocked(
-    _ arguments: [String], in directory: String = "/", timeout: Duration, output: @escaping ArchiveWriter
+    _ arguments: [String], in directory: String = "/", input: ArchiveSource? = nil, timeout: Duration,
+    output: @escaping ArchiveWriter = { _ in }
   ) async throws -> Exit {
     var waited = Duration.zero
     var hasUnlocked = false
     while true {
-      let exit = try await attempt(arguments, in: directory, timeout: timeout, output: output)
+      let exit = try await attempt(arguments, in: directory, input: input, timeout: timeout, output: output)
       guard exit.status != 0, exit.messages.isLocked, !hasUnlocked || waited < lockTimeout else { return exit }
       if hasUnlocked {
         let pause = min(max(Self.lockInterval, waited / 2), lockTimeout - waited)
@@ -76,7 +79,7 @@ package struct Restic: Sendable {
   }
 
   private func attempt(
-    _ arguments: [String], in directory: String, timeout: Duration,
+    _ arguments: [String], in directory: String, input: ArchiveSource? = nil, timeout: Duration,
     wrapper: ([String]) -> [String] = LockOwner.running, output: @escaping ArchiveWriter
   ) async throws -> Exit {
     try access.validate()
@@ -88,12 +91,13 @@ package struct Restic: Sendable {
     var command = ChildCommand("unshare", wrapper([program] + (try options(writing: files.write)) + arguments))
     command.environment = environment
     command.directory = directory
+    command.input = input.map { .stream($0) }
     // It must also end with the daemon, or it would read a copy while the next daemon changes it.
     command.priority = .background
     // 0.14 removes its lock only after SIGINT.
     command.needsCleanup = true
     command.remedy = "restic needs util-linux, and its directory must exist"
-    let log = Collected((lines: LineSplitter(), messages: ResticMessages(directory: directory)))
+    let log = Collected((lines: LineSplitter(), messages: ResticMessages(directory: directory, hiding: restPassword)))
     let note: ChildCommand.ErrorReader = { piece in
       log.value.withLock { for line in $0.lines.add(piece) { $0.messages.add(line) } }
     }
@@ -115,27 +119,46 @@ package struct Restic: Sendable {
 
   /// Only `PATH` is inherited from the daemon.
   var environment: [String: String] {
-    let own = [
-      "TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": repository, "RESTIC_PASSWORD": access.password,
-    ]
+    var url = repository
+    // Before 0.16.1, restic takes the login of a REST server only from the URL.
+    if repository.hasPrefix("rest:"), let user = access.environment["RESTIC_REST_USERNAME"] {
+      url = url.replacing("://", with: "://\(Self.escaped(user)):\(restPassword)@", maxReplacements: 1)
+    }
+    let own = ["TZ": "UTC", "RESTIC_PROGRESS_FPS": "1", "RESTIC_REPOSITORY": url, "RESTIC_PASSWORD": access.password]
     return access.environment.merging(own) { $1 }
   }
 
-  /// - Parameter write: stores a private file under a name, and returns its path.
-  func options(writing write: (_ bytes: [UInt8], _ name: String) throws -> String) throws -> [String] {
-    let cache = cacheDirectory.map { ["--cache-dir", $0, "--cleanup-cache"] } ?? ["--no-cache"]
-    guard case .sftp(let user, let host, let port) = try RepositoryLocation(access.repository) else { return cache }
-    var ssh = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes -o ConnectTimeout=15 -o ServerAliveInterval=15"
-    ssh += " -E \(try write([], Self.sshLog))"
+  private var restPassword: String { Self.escaped(access.environment["RESTIC_REST_PASSWORD"] ?? "") }
+
+  private static func escaped(_ text: String) -> String {
+    text.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? ""
+  }
+
+  /// Stores a private file under a name, and returns its path.
+  typealias FileWriter = (_ bytes: [UInt8], _ name: String) throws -> String
+
+  func options(writing write: FileWriter) throws -> [String] {
+    var options = cacheDirectory.map { ["--cache-dir", $0, "--cleanup-cache"] } ?? ["--no-cache"]
+    if bandwidth > 0 { options += ["upload", "download"].map { "--limit-\($0)=\(max(bandwidth >> 10, 1))" } }
+    if !access.caCertificates.isEmpty { options += ["--cacert", try write(Array(access.caCertificates.utf8), "ca")] }
+    guard case .sftp(let user, let host, let port) = try RepositoryLocation(access.repository) else { return options }
+    var ssh = ["ssh", "-E", try write([], Self.sshLog)] + (try sshOptions(writing: write))
+    if let user { ssh += ["-l", user] }
+    if let port { ssh += ["-p", "\(port)"] }
+    return options + ["-o", "sftp.command=\(ssh.joined(separator: " ")) \(host) -s sftp"]
+  }
+
+  /// Those that ssh and sftp have in common.
+  func sshOptions(writing write: FileWriter) throws -> [String] {
+    var options = ["BatchMode=yes", "StrictHostKeyChecking=yes", "ConnectTimeout=15", "ServerAliveInterval=15"]
+      .flatMap { ["-o", $0] }
     if !access.sshKey.isEmpty {
-      ssh += " -o IdentitiesOnly=yes -i \(try write(Array("\(access.sshKey)\n".utf8), "key"))"
+      options += ["-o", "IdentitiesOnly=yes", "-i", try write(Array("\(access.sshKey)\n".utf8), "key")]
     }
     if !access.knownHosts.isEmpty {
-      ssh += " -o UserKnownHostsFile=\(try write(Array("\(access.knownHosts)\n".utf8), "known_hosts"))"
+      options += ["-o", "UserKnownHostsFile=\(try write(Array("\(access.knownHosts)\n".utf8), "known_hosts"))"]
     }
-    if let user { ssh += " -l \(user)" }
-    if let port { ssh += " -p \(port)" }
-    return cache + ["-o", "sftp.command=\(ssh) \(host) -s sftp"]
+    return options
   }
 }
 

@@ -10,13 +10,21 @@ struct ResticMessages {
   private(set) var hasVanishedFiles = false
   /// Another program removed restic's lock. restic says so when it next replaces or removes it, and still exits with 0.
   private(set) var hasLostLock = false
+  private(set) var damage = RepositoryDamage()
+  private let secret: String
   private let directory: String
   private let start = Date()
 
-  /// - Parameter directory: restic's working directory.
-  init(directory: String = "/") { self.directory = directory }
+  /// - Parameters:
+  ///   - directory: restic's working directory.
+  ///   - secret: the password in the repository's URL, which restic may repeat.
+  init(directory: String = "/", hiding secret: String = "") {
+    self.directory = directory
+    self.secret = secret
+  }
 
-  mutating func add(_ line: String) {
+  mutating func add(_ printed: String) {
+    let line = secret.isEmpty ? printed : printed.replacing(":\(secret)@", with: ":***@")
     let object = (try? JSONSerialization.jsonObject(with: Data(line.utf8))) as? [String: Any]
     if let item = object?["item"] as? String, let phase = object?["during"] as? String, phase != "restore" {
       if phase != "scan" { addUnread(item, error: object?["error"] as? [String: Any] ?? [:]) }
@@ -28,6 +36,7 @@ struct ResticMessages {
       if text.contains("Remove(<lock/"), text.contains("no such file") || text.contains("not exist") {
         hasLostLock = true
       }
+      damage.add(String(text))
       if lines.count == Self.mostLines { lines.remove(at: Self.mostLines / 2) }
       lines.append(String(text).clipped(toBytes: 400))
     }
@@ -94,16 +103,26 @@ struct ResticMessages {
     if line(with: "\"ssh\": executable file not found") != nil {
       return failure("ssh is not installed; install it with 'apt-get install openssh-client'")
     }
-    if let line = line(with: "permission denied", "access denied", "signature", "access key", "forbidden") {
+    if let line = line(with: "permission denied", "access denied", "signature", "access key", "forbidden")
+      ?? line(with: "(401)", "401 unauthorized", "(403)")
+    {
       return failure("access to \(repository) was denied (\(line)); check the keys and their permissions")
+    }
+    if let line = line(with: "x509:") {
+      return failure("the certificate of \(repository) is not trusted (\(line)); give its authority with --ca-file")
     }
     if let line = line(with: "dial tcp", "connect to host", "resolve hostname", "connection lost", "connection reset") {
       return failure("cannot reach \(repository) (\(line)); check the server and the network")
     }
     if line(with: "unable to open config file") != nil, line(with: "not exist", "no such file") != nil {
-      return WarrenError(.notFound, "there is no repository at \(repository); check the path, and mount its disk")
+      let advice =
+        repository.hasPrefix("/")
+        ? "check the path, and mount its disk"
+        : "check the path; if it was emptied, run 'warren backup delete', and add it again"
+      return WarrenError(.notFound, "there is no repository at \(repository); \(advice)")
     }
-    return nil
+    guard damage.isFound else { return nil }
+    return WarrenError(.dataLoss, "\(repository) is damaged; run 'warren backup repair'", cause: damage)
   }
 
   private func line(with phrases: String...) -> String? {

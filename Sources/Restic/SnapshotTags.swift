@@ -10,6 +10,7 @@ extension BackupSnapshot {
     var hostname: String?
     var paths: [String]?
     var tags: [String]?
+    var original: String?
   }
 
   static let incompleteTag = "incomplete"
@@ -26,10 +27,12 @@ extension BackupSnapshot {
     add("warren", kind.rawValue)
     add("cluster", cluster.rawValue)
     add("generation", generation)
+    for image in images { add("image", image) }
     guard let volume else { return tags }
     add("volume", volume.id.rawValue)
     add("node", volume.nodeID?.rawValue ?? "")
     add("stack", stack)
+    add("epoch", "\(volume.epochStart?.nanosecondsSinceEpoch ?? 0)")
     add("moment", moment, "\(members)")
     add("path", volume.path)
     add("device", volume.options.boundPath ?? "")
@@ -62,6 +65,9 @@ extension BackupSnapshot {
     stack = one("stack") ?? ""
     isEmpty = tags.contains("empty")
     isIncomplete = tags.contains(Self.incompleteTag)
+    isRewritten = listed.original != nil && !isIncomplete
+    epochStart = one("epoch").flatMap { Int64($0) }.map(Timestamp.init(nanosecondsSinceEpoch:))
+    images = all("image", count: 1).map { $0[0] }
     if let values = all("moment", count: 2).first {
       moment = values[0]
       members = Int(values[1]) ?? 1

@@ -76,3 +76,19 @@ backup_conditions() {
 # restic_alone DIRECTORY ARGUMENTS...: with the owner's password.
 restic_alone() { restic --no-cache --no-lock --password-file "$FLEET/password" -r "$@"; }
 snapshot_files() { equal "$(find "$1/snapshots" -type f | wc -l)" "$2"; }
+# flip_byte REPOSITORY: changes one byte of its largest pack.
+flip_byte() {
+  python3 -c 'import pathlib, sys
+pack = max(pathlib.Path(sys.argv[1]).glob("data/*/*"), key=lambda path: path.stat().st_size)
+data = bytearray(pack.read_bytes())
+data[len(data) // 2] ^= 1
+pack.write_bytes(data)' "$1"
+}
+# has_gaps KINDS: exactly these.
+has_gaps() { equal "$(api status -o json | jq -r '[.gaps[]?.kind] | unique | join(" ")')" "$1"; }
+# has_no_drill: nothing of a drill's copy is left, in the store or on the disk of $API.
+has_no_drill() {
+  local noun
+  for noun in service volume network; do api $noun list -o json | not grep drill- || return 1; done
+  not on "$API" grep -rls --include name --include record.json drill- /var/lib/warren/volumes
+}

@@ -10,6 +10,7 @@ struct AlertAdd: AsyncParsableCommand {
     discussion: example(
       "warren alert add phone https://ntfy.example.com/warren --format ntfy",
       "warren alert add shop - --format slack --stack shop --after 5m",
+      "warren alert add mail 'smtps://USER:PASSWORD@mail.example.com?from=warren@example.com&to=me@example.com'",
       "warren alert add alive https://monitor.example.com/ping/1234 --heartbeat",
       note: "The URL is stored sealed. Give - in its place to keep it out of the shell's history."))
 
@@ -27,7 +28,7 @@ struct AlertAdd: AsyncParsableCommand {
   }
 
   @Argument(help: "Its name, with which each message begins.") var name: String
-  @Argument(help: "An http or https URL, or - to read it from standard input.") var url: String
+  @Argument(help: "An http, https, smtp or smtps URL, or - to read it from standard input.") var url: String
   @Option(help: "The format of the messages (default: json).") var format: Format?
   @Option(durationHelp: "How long a condition must last before it is sent (default: 1m).")
   var after: Duration?
@@ -52,9 +53,11 @@ struct AlertAdd: AsyncParsableCommand {
       $0.stack = stack ?? ""
       $0.requestID = newRequestID()
     }
-    let alert = try await options.call(needing: .safeguards) { try await $0.addAlert(request, options: $1) }.alert
+    let answer = try await options.call(needing: .safeguards) { try await $0.addAlert(request, options: $1) }
+    let alert = answer.alert
     let text = "✓ Alert added: \(name)\n  URL: \(alert.redactedURL)\n  Try it: warren alert test \(name)\n"
     try output.print(alert, id: alert.id, text: text)
+    if !answer.warning.isEmpty { Terminal.warnings(["\(alert.redactedURL) does not answer; \(answer.warning)"]) }
   }
 
   private func readURL() throws -> String {

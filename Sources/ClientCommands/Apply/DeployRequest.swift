@@ -56,6 +56,7 @@ struct DeployRequest {
     request.inactiveServices = set.disabledServices
     request.localNodeID = localNode?.rawValue ?? ""
     request.intent = intent
+    if set.stack != nil { request.intent.files = set.sourceFiles.wire }
     request.intent.services = set.services.map { service in
       .with {
         $0.spec = service.spec.wire

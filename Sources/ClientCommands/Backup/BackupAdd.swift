@@ -13,7 +13,7 @@ struct BackupAdd: AsyncParsableCommand {
       note: "Every node needs restic. The repository is created if it does not exist."))
 
   @Argument(help: "A name for the destination.") var name: String
-  @Argument(help: "A directory that all nodes share, sftp:USER@HOST:/PATH or s3:https://HOST/BUCKET.")
+  @Argument(help: "A directory that all nodes share, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET or rest:URL.")
   var repository: String
   @OptionGroup var credentials: RepositoryOptions
   @OptionGroup var settings: DestinationOptions

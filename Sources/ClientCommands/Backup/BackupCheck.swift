@@ -9,7 +9,8 @@ struct BackupCheck: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "check", abstract: "Check that the repositories are intact and have the last good backups.",
     discussion: example(
-      "warren backup check", "warren backup check nightly --read-data", note: "Backups wait while a check runs."))
+      "warren backup check", "warren backup check nightly --read-data",
+      note: "Warren also checks by itself. See --verify-every of 'warren backup update'."))
 
   @Argument(help: "The destination (default: all).") var name: String?
   @Flag(help: "Also download and verify all data.") var readData = false

@@ -9,6 +9,7 @@ struct BackupCommand: AsyncParsableCommand {
       "warren backup list"),
     subcommands: [
       BackupAdd.self, BackupUpdate.self, BackupRunCommand.self, BackupList.self, BackupSnapshots.self,
-      BackupRestore.self, BackupCheck.self, BackupDelete.self,
+      BackupRestore.self, BackupDrill.self, BackupCheck.self, BackupRepairCommand.self, BackupPrune.self,
+      BackupDelete.self,
     ])
 }

@@ -29,6 +29,8 @@ struct BackupRestore: AsyncParsableCommand {
   @Option(help: ArgumentHelp("The destination (default: the one with the newest backup).", valueName: "name"))
   var destination: String?
   @Flag(help: "Do not restore the other data that the volume's services write to.") var alone = false
+  @Flag(help: "Also take a snapshot that restic has rewritten, as its tag, copy and repair do.")
+  var acceptRewritten = false
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
@@ -70,6 +72,7 @@ struct BackupRestore: AsyncParsableCommand {
     request.node = node.map { NodeID($0) }
     request.destination = destination ?? ""
     request.isAlone = alone
+    request.acceptsRewritten = acceptRewritten
     return request
   }
 

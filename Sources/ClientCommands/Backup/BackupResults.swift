@@ -4,7 +4,7 @@ import GRPCCore
 import WarrenAPI
 import WarrenProto
 
-/// The outcome of `backup run` or `backup check`.
+/// The outcome of `backup run`, `backup check` or `backup repair`.
 struct BackupResults: Sendable {
   private struct Row: ListDisplayable {
     static let header = ["DESTINATION", "NAME", "RESULT"]
@@ -16,6 +16,9 @@ struct BackupResults: Sendable {
     var cells: [String] { [progress.destination, progress.name, result] }
 
     private var result: String {
+      if progress.hasLost {
+        return "lost: snapshot \(progress.lost.id.prefix(8)) of \(TimeText.wholeSeconds(progress.lost.time))"
+      }
       let result = progress.result
       if !result.error.isEmpty { return "\(result.incomplete ? "incomplete" : "failed"): \(result.error)" }
       if result.snapshotID.isEmpty { return "ok" }
@@ -27,12 +30,14 @@ struct BackupResults: Sendable {
 
   private var results: [Warren_V1_BackupProgress] = []
 
+  var lostCount: Int { results.count(where: \.hasLost) }
+
   /// Shows the progress until the call ends.
   init(following response: StreamingClientResponse<Warren_V1_BackupProgress>) async throws {
     var printer = ProgressPrinter.standardError()
     defer { printer.finish() }
     for try await step in response.messages {
-      if step.hasResult { results.append(step) }
+      if step.hasResult || step.hasLost { results.append(step) }
       let done = Int(max(0, min(step.doneBytes, 1 << 56)))
       printer.show(
         name: step.destination, done: step.hasResult ? 1 : done, of: max(Int(step.totalBytes), done, 1),

@@ -10,21 +10,6 @@ struct BackupSnapshots: AsyncParsableCommand {
     commandName: "snapshots", abstract: "List the snapshots in the repositories, oldest first.",
     discussion: example("warren backup snapshots pgdata", "warren backup snapshots --stack shop"))
 
-  private struct Row: ListDisplayable {
-    static let header = ["ID", "TIME", "NAME", "KIND", "NODE", "DESTINATION", "CLUSTER"]
-    static let emptyText = "No snapshots found"
-
-    let snapshot: Warren_V1_BackupSnapshot
-
-    var identifier: String { snapshot.id }
-    var cells: [String] {
-      let kind = snapshot.kind + (snapshot.incomplete ? " (incomplete)" : "")
-      let time = TimeText.wholeSeconds(snapshot.time)
-      let node = snapshot.nodeID.orDash
-      return [String(snapshot.id.prefix(8)), time, snapshot.name, kind, node, snapshot.destination, snapshot.clusterID]
-    }
-  }
-
   @OptionGroup var selection: BackupSelectionOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -35,6 +20,6 @@ struct BackupSnapshots: AsyncParsableCommand {
         try await response.messages.reduce(into: []) { $0.append($1) }
       }
     }
-    Terminal.write(try format.render(all, as: Row.init))
+    Terminal.write(try format.render(all, as: SnapshotRow.init))
   }
 }

@@ -11,12 +11,44 @@ extension Warren_V1_BackupStatus {
     let scope = destination.stack.isEmpty ? "all stacks and services" : "stack \(destination.stack)"
     return """
         Repository: \(destination.repository)
-        Covers: the cluster's state, and the present and future volumes and relative paths of \(scope)
+        Covers: the cluster's state, loaded images, and the present and future volumes and relative paths of \(scope)
         Schedule: \(schedule.expression) (\(zone)), next at \(nextRunAt.rfc3339)
         Keep: \(destination.keep)
         Max freeze: \(Duration(wire: destination.maxFreeze) / .seconds(1))s
 
-      """
+      """ + upkeep.map { "  \($0)\n" }.joined()
+  }
+
+  /// Empty in the answer of a manager of 0.3.0.
+  private var upkeep: [String] {
+    guard destination.hasVerifyEvery else { return [] }
+    var lines = [
+      "Verify: \(verification)", "Drill: \(destination.drillSchedule.isEmpty ? "never" : destination.drillSchedule)",
+    ]
+    lines += drills.filter { $0.state != "pending" }.map {
+      "  \($0.stack): \($0.state == "ok" ? "passed" : "failed") \(TimeText.age(of: $0.record.attemptedAt)) ago"
+    }
+    if destination.bandwidth > 0 { lines.append("Bandwidth: \(ByteCount.text(destination.bandwidth)) per second") }
+    if destination.repository.hasPrefix("rest:") {
+      lines.append("Prune: never by itself; turn the server's --append-only off, and run 'warren backup prune'")
+    }
+    if check.hasDamage { lines.append("DAMAGED: run 'warren backup repair \(destination.name)'") }
+    return lines
+  }
+
+  private var verification: String {
+    let period = Duration(wire: destination.verifyEvery)
+    let progress = check.progress
+    var parts = [
+      period == .zero
+        ? "never" : "all data is read every \(DurationText.format(period)), which cloud storage may charge for"
+    ]
+    if progress.partsRead > 0 {
+      parts.append(
+        "part \(progress.partsRead) of \(progress.parts) was read \(TimeText.age(of: progress.partReadAt)) ago")
+    }
+    if progress.hasAllReadAt { parts.append("last completed \(TimeText.age(of: progress.allReadAt)) ago") }
+    return parts.joined(separator: "; ")
   }
 }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import Manifests
 import WarrenAPI
 import WarrenProto
 
@@ -14,6 +15,20 @@ struct DestinationOptions: ParsableArguments {
   var stack: String?
   @Option(durationHelp: "Longest time for which writers are frozen (default: 5s).")
   var maxFreeze: Duration?
+  @Option(
+    help: ArgumentHelp(
+      "Read all data back within this time, a part each day, or never (default: 30d). Cloud storage may charge for it.",
+      valueName: "duration"),
+    transform: { $0 == "never" ? Duration.zero : try DurationText.parse($0) })
+  var verifyEvery: Duration?
+  @Option(help: ArgumentHelp("When to run 'warren backup drill' for each stack (default: never).", valueName: "cron"))
+  var drill: String?
+  @Option(
+    help: ArgumentHelp(
+      "The most that a node's backups and checks transfer per second, such as 2MiB (default, or 0: no limit).",
+      valueName: "size"),
+    transform: ByteSize.parse)
+  var bandwidth: Int64?
 
   var request: Warren_V1_PutBackupDestinationRequest {
     .with {
@@ -22,6 +37,9 @@ struct DestinationOptions: ParsableArguments {
       if let keep { $0.keep = keep }
       if let stack { $0.stack = stack }
       if let maxFreeze { $0.maxFreeze = maxFreeze.wire }
+      if let verifyEvery { $0.verifyEvery = verifyEvery.wire }
+      if let drill { $0.drillSchedule = drill == "never" ? "" : drill }
+      if let bandwidth { $0.bandwidth = bandwidth }
     }
   }
 }

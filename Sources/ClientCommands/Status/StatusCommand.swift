@@ -6,13 +6,15 @@ import WarrenProto
 
 struct StatusCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Show what is wrong in the cluster, and what to do next.",
+    commandName: "status",
+    abstract: "Show what is wrong in the cluster, what is not protected, and what to do next.",
     discussion: example(
       "warren status", "warren status --watch", "warren status -o json",
       note: "The exit code is 0 when there is no condition, and 1 when there is one."))
 
   @Flag(name: .shortAndLong, help: "Show every condition in full, even if that takes more than one screen.")
   var all = false
+  @Flag(help: "Exit with 1 also when something is not protected.") var strict = false
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
   @OptionGroup var watching: WatchOptions
@@ -32,7 +34,7 @@ struct StatusCommand: AsyncParsableCommand {
           return try Output.render(unknown, text: "Status unknown: \(error.message)\n", format: format.output)
         }
       }
-      if last?.healthy != true { throw ExitCode.failure }
+      if last?.healthy != true || strict && last?.gaps.isEmpty == false { throw ExitCode.failure }
     }
   }
 

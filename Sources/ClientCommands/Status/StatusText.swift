@@ -27,7 +27,15 @@ enum StatusText {
     if total > shown.count { lines.append("and \(total - shown.count) more") }
     if !isFull { lines.append("For times and details: warren status --all") }
     lines += status.silences.map { "Silenced: \(describe($0))" }
+    lines += gaps(status.gaps, inFull: all || total == 0)
     return lines.map { TextTable.singleLine($0) + "\n" }.joined()
+  }
+
+  /// - Parameter inFull: false leaves the screen to the conditions.
+  private static func gaps(_ gaps: [Warren_V1_ProtectionGap], inFull: Bool) -> [String] {
+    if gaps.isEmpty { return [] }
+    guard inFull else { return ["Not protected: \(counted(gaps.count, "gap")); see: warren status --all"] }
+    return ["Not protected:"] + gaps.flatMap { ["  \($0.summary)", "    \($0.nextStep)"] }
   }
 
   static func describe(_ silence: Warren_V1_AlertSilence) -> String {

@@ -1,6 +1,6 @@
 /// A URL that the leader sends conditions or heartbeats to.
 package struct AlertReceiver: Hashable, Sendable, Identifiable {
-  package enum Format: UInt8, Sendable, CaseIterable { case json = 1, ntfy, slack, discord, heartbeat }
+  package enum Format: UInt8, Sendable, CaseIterable { case json = 1, ntfy, slack, discord, heartbeat, email }
 
   package var id: Identifier<AlertReceiver>
   package var meta = Meta()

@@ -12,8 +12,10 @@ package struct Condition: Hashable, Sendable, Identifiable {
   /// It names the subject. Alerts send it, so it never quotes the output of a container or another program.
   package var summary: String
   package var nextStep: String
-  /// May quote such output. Only administrators see it; it is neither sent nor stored.
+  /// May quote such output. Only administrators see it, unless `sendsDetail` is set.
   package var detail = ""
+  /// The detail has no output of a container, so alerts give it as the reason.
+  package var sendsDetail = false
   /// Where the fault is.
   package var nodes: [NodeID] = []
   /// What it affects.

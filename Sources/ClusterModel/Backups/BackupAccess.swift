@@ -7,13 +7,15 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
   package var sshKey = ""
   /// In the format of `known_hosts`; empty for the node's own.
   package var knownHosts = ""
+  /// In PEM; empty for the node's own authorities.
+  package var caCertificates = ""
 
   private static let s3Keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]
   /// Others, such as `RESTIC_PASSWORD_COMMAND` or `LD_PRELOAD`, would run a program as root on every node.
   private static let allowedVariables =
     s3Keys + [
       "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION", "AWS_REGION", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY",
-      "RESTIC_COMPRESSION", "RESTIC_PACK_SIZE", "GOMAXPROCS", "GOGC",
+      "RESTIC_COMPRESSION", "RESTIC_PACK_SIZE", "GOMAXPROCS", "GOGC", "RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD",
     ]
 
   package init(repository: String, password: String) {
@@ -46,6 +48,7 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
     if location == .s3, let missing = Self.s3Keys.first(where: { environment[$0, default: ""].isEmpty }) {
       throw .invalid("\(repository) needs keys", "\(missing) is not set", "set it in the file of --env-file")
     }
+    try validateAuthorities(for: location)
     if sshKey.isEmpty, knownHosts.isEmpty { return }
     guard case .sftp = location else {
       throw .invalid("--ssh-key and --known-hosts do not apply", "\(repository) is not SFTP", "leave them out")
@@ -55,6 +58,16 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible {
     }
     if !sshKey.isEmpty, !sshKey.contains("PRIVATE KEY-----") {
       throw .invalid("the SSH key is not valid", "it is not a private key", "give the file without .pub")
+    }
+  }
+
+  private func validateAuthorities(for location: RepositoryLocation) throws(WarrenError) {
+    if caCertificates.isEmpty { return }
+    guard location == .s3 || location == .rest else {
+      throw .invalid("--ca-file does not apply", "\(repository) is neither S3 nor REST", "leave it out")
+    }
+    guard caCertificates.utf8.count <= 64 << 10, caCertificates.contains("-----BEGIN CERTIFICATE-----") else {
+      throw .invalid("--ca-file is not valid", "it has no certificate in PEM, or more than 64 KiB", "check the file")
     }
   }
 }

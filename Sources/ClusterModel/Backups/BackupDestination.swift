@@ -12,13 +12,24 @@ package struct BackupDestination: Hashable, Sendable, Identifiable {
   /// Covers only this stack's data; empty for all data.
   package var stack = ""
   package var maxFreeze = Duration.seconds(5)
+  /// The time in which the automatic checks read all data; zero for none.
+  package var verifyEvery = defaultVerifyEvery
+  /// A cron expression in the time zone of `schedule`; empty for none.
+  package var drillSchedule = ""
+  /// In bytes per second, for each node; 0 for no limit. Restores are not limited.
+  package var bandwidth: Int64 = 0
   /// Sealed with the cluster's key. Never sent to a worker or a client.
   package var sealedCredentials: [UInt8] = []
   package var unknown = UnknownFields()
+
+  package static let defaultVerifyEvery = Duration.seconds(30 * 86_400)
 
   package init(id: ID, name: String, repository: String) {
     self.id = id
     self.name = name
     self.repository = repository
   }
+
+  /// A REST server is usually append-only, so that no node can delete backups.
+  package var isPrunedAutomatically: Bool { !repository.hasPrefix("rest:") }
 }

@@ -22,6 +22,8 @@ package struct BackupPlan: Hashable, Sendable, Identifiable {
   /// See `BackupSnapshot.generation`.
   package var generation = ""
   package var items: [Item] = []
+  /// No file is taken for unchanged, so that all data which the repository has lost is saved again.
+  package var rereadsAll = false
 
   package init(destination: BackupDestination, access: BackupAccess, cluster: ClusterID) {
     self.destination = destination

@@ -14,6 +14,8 @@ package struct BackupPolicy: Hashable, Sendable {
 
   package var method: Method
   package var command: [String]
+  /// The user's check of restored data, which a drill runs. Empty for none.
+  package var verify: [String] = []
 
   package init(_ method: Method, command: [String] = []) {
     self.method = method
@@ -25,6 +27,9 @@ package struct BackupPolicy: Hashable, Sendable {
   }
 
   package func validate() throws(WarrenError) {
+    if verify.contains(where: \.hasNUL) || verify.joined(separator: " ").utf8.count > 4096 {
+      throw .invalid("the verify command is not valid", "it has a NUL byte or more than 4096 bytes", "use a script")
+    }
     let what = "the backup command is not valid"
     guard method == .command else {
       if command.isEmpty { return }

@@ -4,10 +4,12 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package static let state = "cluster state"
   package static let pruning = "pruning"
   package static let check = "check"
+  package static let imagePrefix = "image "
+  package static let drillPrefix = "drill "
 
   package var meta = Meta()
   package var destinationID: BackupDestination.ID
-  /// A volume's id, or one of the constants above.
+  /// A volume's id, one of the constants above, or a prefix with the name of an image or a stack.
   package var subject: String
   package var attemptedAt: Timestamp?
   /// The other fields but `attemptedAt` still describe the attempt before.
@@ -24,6 +26,12 @@ package struct BackupRecord: Hashable, Sendable, Identifiable {
   package var snapshotID = ""
   package var sizeBytes: Int64 = 0
   package var frozenFor = Duration.zero
+  /// The repository is on the file system of the data.
+  package var sharesDisk = false
+
+  // Only of the subject `check`.
+  package var progress: CheckProgress?
+  package var damage: BackupDamage?
   package var unknown = UnknownFields()
 
   package init(_ subject: String, at destination: BackupDestination.ID) {

@@ -1,7 +1,7 @@
-/// One snapshot in a repository: of a volume, or of the cluster's state.
+/// One snapshot in a repository: of a volume, of an image, or of the cluster's state.
 package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package enum Kind: String, Sendable {
-    case copy, live, dump, state
+    case copy, live, dump, state, image
   }
 
   /// restic's.
@@ -26,6 +26,14 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
   package var isEmpty = false
   /// Some files could not be read.
   package var isIncomplete = false
+  /// restic has made it from another snapshot. Its repair does so to cut lost data out of files.
+  package var isRewritten = false
+  /// The volume's `epochStart`, or zero. Nil if Warren 0.3.0 made it.
+  package var epochStart: Timestamp?
+  /// Its node made it after another had taken over the volume. See `[BackupSnapshot].markingSuperseded`.
+  package var isSuperseded = false
+  /// Of the state: the short ids of the snapshots of the images that it needs.
+  package var images: [String] = []
 
   package init(name: String, kind: Kind, cluster: ClusterID, time: Timestamp) {
     self.name = name
@@ -36,6 +44,7 @@ package struct BackupSnapshot: Hashable, Sendable, Identifiable {
 
   package var volumeID: VolumeID? { volume?.id }
   package var node: NodeID? { volume?.nodeID }
+  package var shortID: String { String(id.prefix(8)) }
 }
 
 extension ClusterVolume {

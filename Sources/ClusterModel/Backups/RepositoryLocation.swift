@@ -3,14 +3,16 @@ package enum RepositoryLocation: Hashable, Sendable {
   case directory(String)
   case sftp(user: String?, host: String, port: UInt16?)
   case s3
+  case rest
 
   /// - Throws: `invalidArgument`. It does not repeat the text, which may contain a password.
   package init(_ text: String) throws(WarrenError) {
     let isPrintable = text.utf8.count <= 1024 && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f }
     guard isPrintable, let location = Self.parse(text) else {
       throw .invalid(
-        "the repository is not valid", "it must be an absolute directory, SFTP or S3, without credentials",
-        "use /mnt/backup, sftp:USER@HOST:/PATH, sftp://USER@HOST:PORT//PATH or s3:https://HOST/BUCKET")
+        "the repository is not valid", "it must be an absolute directory, SFTP, S3 or REST, without credentials",
+        "use /mnt/backup, sftp:USER@HOST:/PATH, sftp://USER@HOST:PORT//PATH, s3:https://HOST/BUCKET "
+          + "or rest:https://HOST/PATH")
     }
     self = location
   }
@@ -27,6 +29,7 @@ package enum RepositoryLocation: Hashable, Sendable {
     if let match = text.wholeMatch(of: #/sftp:(?:(\w[\w.-]*)@)?(\w[\w.-]*):[^~@:][^@:]*/#) {
       return .sftp(user: match.1.map(String.init), host: String(match.2), port: nil)
     }
+    if text.wholeMatch(of: #/rest:https?://[\w.:\[\]-]+(/[\w.~/-]*)?/#) != nil { return .rest }
     return text.wholeMatch(of: #/s3:(?:https?://)?[\w.:\[\]-]+/\w[^@?#]*/#) == nil ? nil : .s3
   }
 }

@@ -17,13 +17,14 @@ extension ClusterOperation {
     /// The transaction that starts it removes the record, so it only cleans up.
     case deleteVolume
     case undeleteVolume(UndeleteRequest, UndeleteStage = .waiting)
+    case drill(Drill, Step = .waiting)
   }
 
   /// The cases of `Work`, by their numbers on the wire.
   package enum Kind: UInt8, Sendable {
     case moveVolume = 1
     case drainNode, exportVolume, deleteStack, pruneStack, restoreBackup, failOver
-    case importVolume, deleteVolume, undeleteVolume
+    case importVolume, deleteVolume, undeleteVolume, drill
   }
 
   /// The stages of work that stops tasks and copies data. Other work has some of them, under the same numbers.
@@ -70,6 +71,7 @@ extension ClusterOperation {
     case .importVolume: .importVolume
     case .deleteVolume: .deleteVolume
     case .undeleteVolume: .undeleteVolume
+    case .drill: .drill
     }
   }
 
@@ -78,7 +80,7 @@ extension ClusterOperation {
     get {
       switch work {
       case .moveVolume(_, let step), .drainNode(_, let step), .exportVolume(let step), .importVolume(let step),
-        .restoreBackup(_, _, let step), .failOver(_, let step):
+        .restoreBackup(_, _, let step), .failOver(_, let step), .drill(_, let step):
         step
       case .deleteStack(_, _, let stage), .pruneStack(_, _, let stage): Step(rawValue: stage.rawValue) ?? .waiting
       case .deleteVolume: .cleaningUp
@@ -97,6 +99,7 @@ extension ClusterOperation {
       case .restoreBackup(let request, let paths, _): work = .restoreBackup(request, paths, step)
       case .failOver(let request, _): work = .failOver(request, step)
       case .importVolume: work = .importVolume(step)
+      case .drill(let drill, _): work = .drill(drill, step)
       case .deleteVolume: break
       case .undeleteVolume(let request, let stage):
         work = .undeleteVolume(request, UndeleteStage(rawValue: step.rawValue) ?? stage)
@@ -106,6 +109,7 @@ extension ClusterOperation {
 
   package var restore: RestoreRequest? { if case .restoreBackup(let request, _, _) = work { request } else { nil } }
   package var failover: FailoverRequest? { if case .failOver(let request, _) = work { request } else { nil } }
+  package var drill: Drill? { if case .drill(let drill, _) = work { drill } else { nil } }
 
   /// A failover without the primary. Its copies cannot be made again, so they outlast its attempts.
   package var isPromotion: Bool { failover?.isSwitchover == false }

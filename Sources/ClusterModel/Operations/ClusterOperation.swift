@@ -63,6 +63,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
     case .importVolume: "import of volume \(subject)"
     case .deleteVolume: "deletion of volume \(subject)"
     case .undeleteVolume: "undelete of volume \(subject)"
+    case .drill: "drill of stack \(subject)"
     }
   }
 
@@ -79,6 +80,7 @@ package struct ClusterOperation: Hashable, Sendable, Identifiable {
       case .drainNode: "the node's availability is unchanged, and its remaining volumes stay"
       case .restoreBackup: restore?.scope == .lost ? "the rest stays missing" : "the data is as it was"
       case .importVolume, .undeleteVolume: "the data is as it was"
+      case .drill: "its copy is removed"
       case .exportVolume, .deleteStack, .pruneStack, .deleteVolume: "nothing more is changed"
       }
     return "the \(title) was cancelled; \(result)"

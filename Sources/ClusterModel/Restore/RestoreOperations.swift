@@ -19,6 +19,8 @@ package struct SnapshotFetch: Hashable, Sendable {
   package var fileName = ""
   /// Fails if the path has content.
   package var requiresEmptyPath = false
+  /// For a drill: it takes only spare room, and a directory gets the `fileName` too.
+  package var isScratch = false
 
   package init(_ snapshot: BackupSnapshot, from access: BackupAccess, into volume: VolumeCopy) {
     self.snapshot = snapshot

@@ -19,6 +19,8 @@ package struct RestoreRequest: Hashable, Sendable {
   package var node: NodeID?
   /// Leaves out the other data that the volume's services write to.
   package var isAlone = false
+  /// See `BackupSnapshot.isRewritten`.
+  package var acceptsRewritten = false
   /// The confirmed plan: the node for each snapshot's id. Empty lets the leader choose.
   package var choices: [String: NodeID] = [:]
 

@@ -17,9 +17,15 @@ package struct ClusterStack: Hashable, Sendable, Identifiable {
   package var deleting = false
   /// By image name: the digest that a pruned service ran, for a rollback that creates the service again.
   package var prunedImages: [String: String] = [:]
+  /// The files that a deploy was read from. Never sent to a client.
+  package var sealedFiles: [UInt8] = []
+  /// The number of that deploy.
+  package var filesDeploy: UInt64 = 0
   package var unknown = UnknownFields()
 
   package static let mostDeploys = 10
+  /// The log entry of a deploy has to hold them beside its services and secrets.
+  package static let mostFileBytes = 128 << 10
 
   package init(name: String) { id = Identifier(name) }
 

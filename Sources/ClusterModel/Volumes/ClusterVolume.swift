@@ -119,6 +119,8 @@ package struct ClusterVolume: Hashable, Sendable, Identifiable {
   /// What its services last declared. When that changes, it replaces `standby`.
   package var declaredStandby: StandbyPolicy?
   package var superseded: Superseded?
+  /// When its data last left a node that was out of reach. That node may have gone on making backups.
+  package var epochStart: Timestamp?
   /// What becomes of it once no task uses it; nil keeps it.
   package var disposal: Disposal?
   package var unknown = UnknownFields()

@@ -13,6 +13,7 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let backupPlan = SealingPurpose(text: "warren backup plan")
   package static let standbyKey = SealingPurpose(text: "warren standby key")
   package static let standbyPlan = SealingPurpose(text: "warren standby plan")
+  package static func projectFiles(of stack: String) -> SealingPurpose { SealingPurpose(text: "warren files \(stack)") }
   package static func alertURL(_ id: AlertReceiver.ID) -> SealingPurpose { SealingPurpose(text: "warren alert \(id)") }
   /// Not bound to one volume, because a global service's volumes copy their options.
   package static let volumeOptions = SealingPurpose(text: "warren volume options")

@@ -9,7 +9,9 @@ package struct RepositoryOptions: ParsableArguments {
     completion: .file())
   package var passwordFile: String?
   @Option(
-    help: ArgumentHelp("File with AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=... for S3.", valueName: "file"),
+    help: ArgumentHelp(
+      "File with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD.",
+      valueName: "file"),
     completion: .file())
   var envFile: String?
   @Option(
@@ -20,12 +22,16 @@ package struct RepositoryOptions: ParsableArguments {
     help: ArgumentHelp("Host key of the SFTP server (default: root's known_hosts on each node).", valueName: "file"),
     completion: .file())
   var knownHosts: String?
+  @Option(
+    help: ArgumentHelp("Certificate of the authority of an S3 or REST server, in PEM.", valueName: "file"),
+    completion: .file())
+  var caFile: String?
 
   private static let mostBytes = 64 << 10
 
   package init() {}
 
-  package var isEmpty: Bool { [passwordFile, envFile, sshKey, knownHosts].allSatisfy { $0 == nil } }
+  package var isEmpty: Bool { [passwordFile, envFile, sshKey, knownHosts, caFile].allSatisfy { $0 == nil } }
 
   /// Complete and validated.
   package func access(to repository: String) throws -> BackupAccess {
@@ -43,6 +49,7 @@ package struct RepositoryOptions: ParsableArguments {
     var access = BackupAccess(repository: "", password: try Self.text(of: passwordFile))
     access.sshKey = try Self.text(of: sshKey).replacing("\r\n", with: "\n")
     access.knownHosts = try Self.text(of: knownHosts).replacing("\r\n", with: "\n")
+    access.caCertificates = try Self.text(of: caFile).replacing("\r\n", with: "\n")
     if let envFile { access.environment = try EnvironmentFile.literalValues(try Self.text(of: envFile), file: envFile) }
     return access
   }

@@ -34,6 +34,10 @@ package struct AlertMessage: Sendable {
       headers["Title"] = "Warren"
       headers["Priority"] = isUrgent ? "high" : "default"
       body = Array(text.utf8)
+    case .email:
+      let more = notices.count > 1 ? " (and \(notices.count - 1) more)" : ""
+      headers["Subject"] = text.prefix { !$0.isNewline }.prefix(150) + more
+      body = Array(text.utf8)
     }
   }
 
@@ -73,6 +77,8 @@ package struct AlertMessage: Sendable {
     let since: String
     let endedAt: String?
     let summary: String
+    let reason: String?
+    let withdrawn: Bool?
     let nextStep: String
     let nodes: [String]
     let services: [String]
@@ -88,6 +94,8 @@ package struct AlertMessage: Sendable {
       since = condition.since.inWholeSeconds
       endedAt = notice.endedAt?.inWholeSeconds
       summary = condition.summary
+      reason = condition.detail.isEmpty ? nil : condition.detail
+      withdrawn = notice.isWithdrawn ? true : nil
       nextStep = condition.nextStep
       nodes = condition.nodes.map(\.rawValue)
       services = condition.services
@@ -102,7 +110,7 @@ extension AlertReceiver.Format {
     switch self {
     case .discord: 1990
     case .slack, .ntfy: 4000
-    case .json, .heartbeat: 16_000
+    case .json, .heartbeat, .email: 16_000
     }
   }
 
@@ -111,7 +119,7 @@ extension AlertReceiver.Format {
       switch self {
       case .slack: ["&": "&amp;", "<": "&lt;", ">": "&gt;"]
       case .discord: ["`": "'"]
-      case .json, .ntfy, .heartbeat: [:]
+      case .json, .ntfy, .heartbeat, .email: [:]
       }
     return text.unicodeScalars.map { replacements[$0] ?? String($0) }.joined()
   }
@@ -120,12 +128,16 @@ extension AlertReceiver.Format {
 extension AlertNotice {
   fileprivate var text: String {
     let summary = SafeText.singleLine(condition.summary)
-    if let endedAt { return "RESOLVED after \(DurationText.format(endedAt - condition.since)): \(summary)" }
+    if let endedAt {
+      return
+        "\(isWithdrawn ? "WITHDRAWN" : "RESOLVED") after \(DurationText.format(endedAt - condition.since)): \(summary)"
+    }
     var lines = [
       "\(condition.severity == .critical ? "CRITICAL" : "WARNING"): \(summary)",
       "Since: \(condition.since.inWholeSeconds)",
       "Next: \(SafeText.singleLine(condition.nextStep))",
     ]
+    if !condition.detail.isEmpty { lines.insert("Reason: \(SafeText.singleLine(condition.detail))", at: 1) }
     if flapHold > .zero {
       lines.append("It came back. Its recovery is sent once it has stayed away for \(DurationText.format(flapHold)).")
     }

@@ -9,6 +9,8 @@ struct AlertOutbox {
   /// A condition flaps if it is due again this soon after its end. It is also the longest hold of a recovery.
   private static let flapWindow = Duration.seconds(3600)
   private static let longestRetryAfter = Duration.seconds(3600)
+  /// After this long a critical condition is sent again.
+  private static let reminderInterval = Duration.seconds(86_400)
 
   /// Its notices and its failure are ahead of the store's, so a leader with a full disk still sends each message once.
   private(set) var receiver: AlertReceiver
@@ -35,7 +37,9 @@ struct AlertOutbox {
       } else {
         receiver.notices[index].endedAt = now + absence * -1
         receiver.notices[index].isDelivered = false
-        receiver.notices[index].condition.summary += view.withdrawalNote(for: condition.subject)
+        let note = view.withdrawalNote(for: condition)
+        receiver.notices[index].condition.summary += note
+        receiver.notices[index].isWithdrawn = !note.isEmpty
       }
     }
     for condition in history.current where wants(condition) && unheard.isDisjoint(with: condition.nodes) {
@@ -84,6 +88,7 @@ struct AlertOutbox {
 
   private mutating func raise(_ condition: Condition, isCritical: Bool, now: Timestamp) {
     var notice = AlertNotice(condition.withoutDetails)
+    notice.raisedAt = now
     guard let index = receiver.notices.firstIndex(where: { $0.condition.id == condition.id }) else {
       return add(notice, now: now)
     }
@@ -94,7 +99,8 @@ struct AlertOutbox {
         notice.flapHold = min(max(.seconds(300), gap * 4), Self.flapWindow)
       }
     } else {
-      guard isCritical, last.condition.severity == .warning else { return }
+      let isReminderDue = last.isDelivered && now - (last.raisedAt ?? last.condition.since) >= Self.reminderInterval
+      guard isCritical, last.condition.severity == .warning || isReminderDue else { return }
       notice.flapHold = last.flapHold
     }
     receiver.notices[index] = notice
@@ -116,7 +122,15 @@ struct AlertOutbox {
 
 extension StoreView {
   /// Keeps a recovery from saying that something works which is only gone.
-  fileprivate func withdrawalNote(for subject: ConditionSubject) -> String {
+  fileprivate func withdrawalNote(for condition: Condition) -> String {
+    let subject = condition.subject
+    if subject.kind == "backup" {
+      guard let destination = backupDestinations.named(subject.name) else { return "; the destination was deleted" }
+      // The condition of a volume or a drill ends in the subject of its record.
+      let record = BackupRecord(String(condition.id.dropFirst("backup/\(subject.name)/".count)), at: destination.id)
+      let hasRecord = condition.nodes.isEmpty && condition.stacks.isEmpty || backupRecords[record.id] != nil
+      return hasRecord ? "" : "; that is no longer backed up"
+    }
     if subject.isNode { return node(NodeID(subject.name)) == nil ? "; the node was removed" : "" }
     guard subject == .service(subject.name) else { return "" }
     guard let service = service(named: subject.name), !service.deleting else { return "; the service was deleted" }
@@ -127,7 +141,8 @@ extension StoreView {
 extension Condition {
   fileprivate var withoutDetails: Condition {
     var condition = self
-    condition.detail = ""
+    if !sendsDetail { condition.detail = "" }
+    condition.sendsDetail = false
     condition.nodes = Array(nodes.prefix(16))
     condition.services = Array(services.prefix(16))
     condition.stacks = Array(stacks.prefix(16))

@@ -28,7 +28,12 @@ package enum AlertRules {
       throw WarrenError(.resourceExhausted, "\(refusal); the limit is \(mostReceivers) alerts; delete one")
     }
     var receiver = receiver
-    receiver.redactedURL = try AlertURL(url).description
+    let parsed = try AlertURL(url)
+    if parsed.mail != nil, receiver.format == .json { receiver.format = .email }
+    guard (parsed.mail != nil) == (receiver.format == .email) else {
+      throw WarrenError.invalid(refusal, "e-mail has a format of its own", "leave out --format and --heartbeat")
+    }
+    receiver.redactedURL = parsed.description
     receiver.sealedURL = try sealer.keys().shared(in: transaction.view).seal(
       Array(url.utf8), for: .alertURL(receiver.id))
     try transaction.put(receiver)

@@ -39,6 +39,16 @@ package struct AlertSender: Sendable {
     }
   }
 
+  /// - Returns: why the URL's server does not answer; nil if it does.
+  package func probe(_ url: String) async -> String? {
+    do {
+      try await withDeadline(.seconds(5), clock: clock) { try await transport.probe(try AlertURL(url)) }
+      return nil
+    } catch {
+      return (error as? DeliveryError)?.reason ?? "the server did not answer within 5s"
+    }
+  }
+
   /// - Throws: `failedPrecondition`, which a client does not retry.
   package func test(_ receiver: AlertReceiver, in view: StoreView, now: Timestamp) async throws(WarrenError) {
     let condition = Condition(

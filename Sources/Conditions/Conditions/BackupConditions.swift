@@ -6,23 +6,49 @@ import Protection
 enum BackupConditions {
   static func find(_ inputs: ConditionInputs) -> [Condition] {
     inputs.view.backupDestinations.flatMap { destination in
-      BackupStatus(of: destination, in: inputs.view, now: inputs.now).entries.compactMap {
-        $0.isUpkeep ? failure(of: $0, at: destination.name) : backup($0, at: destination.name)
-      }
+      let status = BackupStatus(of: destination, in: inputs.view, now: inputs.now)
+      let name = destination.name
+      let damage = status.check.damage.map { damaged($0, at: name) }
+      // The damage is the reason why those fail.
+      let entries = status.entries.filter { !$0.isUpkeep || damage == nil }
+      return [damage].compactMap(\.self) + status.drills.compactMap { drill($0, at: name) }
+        + entries.compactMap { $0.isUpkeep ? failure(of: $0, at: name) : backup($0, at: name) }
     }
+  }
+
+  private static func damaged(_ damage: BackupDamage, at name: String) -> Condition {
+    var condition = Condition(
+      "backup-damaged", .critical, ConditionSubject("backup", name), since: damage.foundAt,
+      summary: "backup \(name) is damaged, and may not be restorable", nextStep: "warren backup repair \(name)")
+    condition.detail = damage.text
+    condition.sendsDetail = true
+    return condition
   }
 
   private static func backup(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
     guard [.failed, .incomplete, .overdue].contains(entry.state) else { return nil }
     let state = entry.state.rawValue
+    let incident = entry.item?.volume.id.rawValue ?? (entry.name == BackupRecord.state ? "state" : entry.name)
     var condition = Condition(
-      "backup-\(state)", .critical, ConditionSubject("backup", name),
-      incident: entry.item?.volume.id.rawValue ?? "state", since: entry.since,
+      "backup-\(state)", .critical, ConditionSubject("backup", name), incident: incident, since: entry.since,
       summary: "backup \(name) \(entry.state == .failed ? "has" : "is") \(state) for \(entry.name)",
       nextStep: "warren backup list")
     condition.detail = entry.reason
-    if let stack = entry.item?.stack, !stack.isEmpty { condition.stacks = [stack] }
+    // The failure of a command quotes its output.
+    condition.sendsDetail = entry.item?.policy.method != .command
+    if !entry.stack.isEmpty { condition.stacks = [entry.stack] }
     if let node = entry.item?.volume.nodeID { condition.nodes = [node] }
+    return condition
+  }
+
+  private static func drill(_ entry: BackupStatus.Entry, at name: String) -> Condition? {
+    guard entry.state == .failed else { return nil }
+    var condition = Condition(
+      "backup-drill-failed", .critical, ConditionSubject("backup", name), incident: "drill \(entry.stack)",
+      since: entry.since, summary: "the drill of stack \(entry.stack) from backup \(name) has failed",
+      nextStep: "warren backup drill --stack \(entry.stack) --destination \(name)")
+    condition.detail = entry.reason
+    condition.stacks = [entry.stack]
     return condition
   }
 
@@ -31,12 +57,13 @@ enum BackupConditions {
     var condition = Condition(
       "backup-\(entry.name)-failed", isCheck ? .critical : .warning, ConditionSubject("backup", name),
       since: entry.since, summary: "the \(entry.name) of backup \(name) has failed",
-      nextStep: isCheck ? "warren backup check \(name)" : "warren backup list")
+      nextStep: "warren backup \(isCheck ? "check" : "prune") \(name)")
     condition.detail = entry.reason
+    condition.sendsDetail = true
     return condition
   }
 }
 
 extension BackupStatus.Entry {
-  fileprivate var isUpkeep: Bool { item == nil && name != BackupRecord.state }
+  fileprivate var isUpkeep: Bool { item == nil && [BackupRecord.check, BackupRecord.pruning].contains(name) }
 }

@@ -21,7 +21,7 @@ enum Conditions {
     let open = view.alertReceivers.flatMap(\.notices).filter { $0.endedAt == nil }.map(\.condition)
     let onsets = inputs.onsets.merging(open.map { ($0.id, $0.since) }, uniquingKeysWith: min)
     var conditions: [Condition] = []
-    for var condition in rules.flatMap({ $0(inputs) }) {
+    for var condition in rules.flatMap({ $0(inputs) }) where !isAboutDrill(condition, in: view) {
       condition.since = min(onsets[condition.id] ?? condition.since, inputs.now)
       let stacks = condition.services.compactMap { view.service(named: $0)?.spec.stack }
       condition.stacks = Set(condition.stacks + stacks).sorted()
@@ -32,6 +32,14 @@ enum Conditions {
       conditions.append(condition)
     }
     return conditions.sorted { ($0.rank, $0.since, $0.id) < ($1.rank, $1.since, $1.id) }
+  }
+
+  /// The drill itself reports what its copy of a service does.
+  private static func isAboutDrill(_ condition: Condition, in view: StoreView) -> Bool {
+    guard condition.subject.kind == "service", let service = view.service(named: condition.subject.name) else {
+      return false
+    }
+    return Drill.stack(labelled: service.spec.labels) != nil
   }
 
   /// Whether a condition may have left the list only because its node went down.

@@ -28,6 +28,7 @@ enum NodeConditions {
       "node-down", .critical, .node(node.id), since: node.meta.updatedAt, summary: summary,
       nextStep: "check its power and network, then run 'warren doctor' on \(node.id)")
     condition.detail = node.message
+    condition.sendsDetail = true
     condition.nodes = [node.id]
     condition.services = stranded.union(moved).sorted()
     return condition

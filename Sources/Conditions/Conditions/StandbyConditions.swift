@@ -61,6 +61,7 @@ enum StandbyConditions {
       summary: "\(summary): \(status.cause)",
       nextStep: "warren volume inspect \(name)")
     condition.detail = status.report?.problem ?? ""
+    condition.sendsDetail = true
     return condition
   }
 

@@ -13,7 +13,7 @@ const views = {
   '': { tab: 'Overview', draw: overview },
   services: { tab: 'Services', draw: serviceList },
   service: { tab: 'Services', draw: service, feed: 'service', isNamed: true },
-  stack: { tab: 'Services', draw: stack },
+  stack: { tab: 'Services', draw: stack, feed: 'protection' },
   logs: { tab: 'Logs', draw: logs, feed: 'logs', isNamed: true },
   'stack-logs': { tab: 'Logs', draw: logs, feed: 'stack-logs', isNamed: true },
   network: { tab: 'Network', draw: network, feed: 'peers' },

@@ -23,7 +23,7 @@ function volumeStatus(volume) {
   return volume.services ? ['good', 'in use'] : ['idle', 'unused'];
 }
 
-function standby(status) {
+export function standby(status) {
   if (!status) return '–';
   const tone = { ok: status.failoverObstacle ? 'warn' : 'good', pending: 'busy', promoting: 'busy' }[status.state];
   const parts = [status.nodeId, status.age && `${span(parseFloat(status.age))} old`];

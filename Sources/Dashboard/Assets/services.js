@@ -2,6 +2,7 @@
 import { button } from './actions.js';
 import { charts } from './charts.js';
 import { h } from './dom.js';
+import { standby } from './lists.js';
 import { findService, serviceStatus, servicesOf, stackOf, state, taskName, tasksByService, taskStatus, usageOf, word } from './state.js';
 import { age, badge, bytes, empty, facts, filter, heading, joined, link, matches, notice, path, percent, plural, section, table } from './widgets.js';
 
@@ -60,6 +61,29 @@ function rollout(service) {
     change.message && h('p', null, change.message), change.lastLines && h('pre', null, change.lastLines.join('\n')));
 }
 
+/** The last backup, check and drill at each destination, and the standbys. */
+function protection(name, services) {
+  const rows = (state.view.backups ?? []).flatMap(({ destination, entries = [], check = {}, drills = [] }) => {
+    const own = entries.filter((entry) => entry.stack === name && entry.state !== 'excluded');
+    if (!own.length) return [];
+    const failed = own.find((entry) => entry.reason);
+    const oldest = own.map((entry) => entry.record?.succeededAt ?? '').sort()[0];
+    const drill = drills.find((entry) => entry.stack === name);
+    const cell = (failure, time) => (failure ? badge(['bad', failure]) : time ? age(time) : 'never');
+    return [[
+      destination.name, cell(failed?.state, oldest),
+      cell(check.damage ? 'damaged' : check.error && 'failed', check.succeededAt),
+      cell(drill?.reason && 'failed', drill?.record?.succeededAt),
+    ]];
+  });
+  const names = services.map((service) => service.spec.name);
+  const copies = (state.view.standbys?.volumes ?? []).filter((volume) => volume.services?.some((user) => names.includes(user)));
+  return [
+    rows.length ? table(['Backup', 'Last backup', 'Last check', 'Last drill'], rows) : empty('No backup covers its data.', 'warren status'),
+    copies.length ? table(['Volume', 'Standby'], copies.map((volume) => [volume.name, standby(volume.standbyStatus)])) : empty('It has no standby.'),
+  ];
+}
+
 export function stack(name) {
   const services = servicesOf(name);
   if (!services.length) return [heading(name), empty('There is no such stack.', 'warren stack list')];
@@ -67,6 +91,7 @@ export function stack(name) {
     heading(name, h('small', null, `Stack of ${plural(services.length, 'service')}`), h('div.buttons', null, logsLink('stack-logs', name))),
     h('div', null, services.map(rollout)), charts(services),
     section('Services', serviceTable(services)),
+    section('Protection', state.view.backups ? protection(name, services) : empty(state.failures.backups ?? 'Loading…')),
     section('Resources', facts([
       ['Ports', joined(services.flatMap(ports))], ['Networks', joined(distinct(services.flatMap(networks)))],
       ['Volumes', joined(distinct(services.flatMap((service) => mounts(service, 'volume').map((mount) => mount.source ?? 'anonymous'))))],

@@ -47,6 +47,7 @@ const handlers = {
   peers: (peers) => setView({ peers }),
   volumes: (volumes) => setView({ volumes }),
   standbys: (standbys) => setView({ standbys }),
+  backups: (backups) => setView({ backups }),
   service: (detail) => setView({ detail }),
   event: (event) => append('events', event),
   // Without terminal escape sequences.

@@ -31,6 +31,7 @@ package enum DataRelocation {
   ) throws {
     for var record in transaction.view.volumes where record.isInside(outer) {
       try moveUsers(of: record, to: node, isRelative: outer.kind == .relativePath, now: now, in: &transaction)
+      record.beginEpoch(ifLeavingFor: node, now: now, in: transaction.base)
       record.nodeID = node
       record.hold = nil
       record.transfer = nil

@@ -5,7 +5,7 @@ import Orchestration
 /// The record that one mount of a service resolves to.
 package struct MountedData {
   let service: String
-  let target: String
+  package let target: String
   /// Of a named volume that its first task will make, only the name.
   package let record: ClusterVolume
   package let isWritten: Bool

@@ -130,6 +130,7 @@ package enum VolumeRecords {
     }
     var volume = volume
     volume.dataID = data
+    volume.beginEpoch(ifLeavingFor: node, now: now, in: transaction.base)
     volume.nodeID = node
     volume.hasData = node != nil
     volume.transfer = nil
@@ -186,6 +187,12 @@ package enum VolumeRecords {
 }
 
 extension ClusterVolume {
+  /// A node that is out of reach does not learn that its data was replaced, and may go on making backups of it.
+  mutating func beginEpoch(ifLeavingFor node: NodeID?, now: Timestamp, in view: StoreView) {
+    guard let old = view.volume(id)?.nodeID, old != node, !view.isReady(old) else { return }
+    epochStart = now
+  }
+
   /// Whether it is the anonymous volume that the owner's slot mounts now.
   package func isCurrent(for other: Owner, on node: NodeID?) -> Bool {
     guard let owner, owner.isCurrent else { return false }

@@ -1,7 +1,14 @@
 package import ClusterModel
 package import ClusterStore
+import OCI
 
 extension StoreView {
+  /// Nil if its image comes from a registry.
+  package func imageRecord(of service: ClusterService) -> ImageRecord? {
+    if images.isEmpty { return nil }
+    return (try? ImageReference(service.spec.task.container.image)).flatMap { images[Identifier($0.description)] }
+  }
+
   /// The nodes that may be asked for a copy of an image.
   ///
   /// Without a record, as for an image that 0.2.0 has loaded, those are the managers: root on a manager is an

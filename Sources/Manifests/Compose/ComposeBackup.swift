@@ -13,7 +13,16 @@ enum ComposeBackup {
 
   static func policy(_ value: DocumentValue) throws -> BackupPolicy {
     guard value.isMapping else { return BackupPolicy(try value.flag() ? .copy : .off) }
-    try value.requireKeys(among: ["live", "command"])
+    try value.requireKeys(among: ["live", "command", "verify"])
+    var policy = try method(value)
+    guard let verify = try value.field("verify") else { return policy }
+    policy.verify = try verify.isList ? verify.texts() : BackupPolicy(shellCommand: verify.text()).command
+    if policy.verify.first?.isEmpty != false { throw verify.error("it is empty; give a command, or leave the key out") }
+    do { try policy.validate() } catch { throw verify.error(error.message) }
+    return policy
+  }
+
+  private static func method(_ value: DocumentValue) throws -> BackupPolicy {
     let isLive = try value.field("live")?.flag() == true
     guard let command = try value.field("command") else { return BackupPolicy(isLive ? .live : .copy) }
     if isLive { throw value.error("a backup is either live or the output of a command; leave one of the two out") }

@@ -44,7 +44,10 @@ final class ComposeReading {
 
   /// - Returns: nil when there is no such file.
   func bytes(of path: String, _ place: Place) throws -> [UInt8]? {
-    do throws(WarrenError) { return try reader.readFile(path) } catch { throw DocumentError(place, error.message) }
+    let bytes: [UInt8]?
+    do throws(WarrenError) { bytes = try reader.readFile(path) } catch { throw DocumentError(place, error.message) }
+    if let bytes { set.sourceFiles.add(bytes, at: reader.absolute(path)) }
+    return bytes
   }
 
   func text(of path: String, _ place: Place) throws -> String? {

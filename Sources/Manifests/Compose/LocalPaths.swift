@@ -93,6 +93,7 @@ package struct LocalPaths {
     for (file, data) in zip(new, contents) {
       set.secrets.append(DeclaredSecret(kind: .config, name: name(file), labels: set.labels, data: data))
       secretNames.insert(name(file))
+      set.sourceFiles.add(data, at: use.mount.source + file.path)
       secretBytes += data.count
     }
     if tree.items.isEmpty { set.warnings.append(use.remark("does not exist; an empty directory is mounted")) }

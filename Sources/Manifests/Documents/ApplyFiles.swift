@@ -25,7 +25,7 @@ package enum ApplyFiles {
 
   /// - Returns: nil when there is none of that name.
   static func bytes(of path: String) throws(WarrenError) -> [UInt8]? {
-    let name = path == "-" ? "standard input" : path
+    let name = path == "-" ? DocumentSource.standardInput : path
     let bytes: [UInt8]
     do { bytes = try InputFile.read(path == "-" ? nil : path, upTo: mostBytes + 1) } catch {
       if error.code == ENOENT { return nil }
@@ -61,7 +61,7 @@ package enum ApplyFiles {
     guard let bytes = try bytes(of: path) else {
       throw WarrenError(.invalidArgument, "\(path) does not exist; give a file, a directory, or - for standard input")
     }
-    let name = path == "-" ? "standard input" : path
+    let name = path == "-" ? DocumentSource.standardInput : path
     return DocumentSource(name: name, directory: directory(of: path), text: try text(bytes, of: name))
   }
 

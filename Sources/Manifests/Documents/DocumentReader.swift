@@ -73,6 +73,13 @@ package struct DocumentReader {
     return try reading.explainingErrors {
       let documents = try sources.flatMap { try $0.documents() }
       let directory = projectDirectory ?? sources.first?.directory ?? "."
+      reading.set.sourceFiles.directory = absolute(directory)
+      for source in sources {
+        let path = absolute(
+          source.name == DocumentSource.standardInput ? "\(directory)/compose.stdin.yaml" : source.name)
+        reading.set.sourceFiles.composeFiles.append(path)
+        reading.set.sourceFiles.add(Array(source.text.utf8), at: path)
+      }
       return try body(ComposeFile(documents, directory: directory, name: name, reading))
     }
   }

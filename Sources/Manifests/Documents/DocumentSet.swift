@@ -21,6 +21,7 @@ package struct DocumentSet {
   package var warnings: [DocumentError] = []
   /// What has no effect here, or another one than with Docker.
   package var notes: [DocumentError] = []
+  package var sourceFiles = SourceFiles()
 
   /// Marks what belongs to the stack.
   package var labels: [String: String] { stack.map { [ServiceSpec.stackLabel: $0] } ?? [:] }

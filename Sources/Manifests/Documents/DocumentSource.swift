@@ -2,6 +2,8 @@ import Yams
 
 /// The text of a file, or of standard input, as it was read.
 package struct DocumentSource {
+  static let standardInput = "standard input"
+
   /// As it was given, for messages.
   let name: String
   /// What it names is meant from there.

@@ -12,6 +12,7 @@ struct HTTPAlertTransport: AlertTransport {
   private let proxies = ProxySettings { Environment.process[$0] }
 
   func send(_ message: AlertMessage, to url: AlertURL) async throws {
+    if let mail = url.mail { return try await MailSender(server: url.target, mail: mail).send(message) }
     var request = HTTPClientRequest(url: url.target)
     request.headers.add(name: "User-Agent", value: "warren/\(WarrenVersion.current)")
     for (name, value) in message.headers { request.headers.add(name: name, value: value) }
@@ -25,6 +26,14 @@ struct HTTPAlertTransport: AlertTransport {
     guard (200..<300).contains(status) else {
       throw DeliveryError(status: status, retryAfter: response.headers.first(name: "Retry-After"), now: .now)
     }
+  }
+
+  /// Any status will do, because webhooks accept only their own method.
+  func probe(_ url: AlertURL) async throws {
+    if let mail = url.mail { return try await MailSender(server: url.target, mail: mail).probe() }
+    var request = HTTPClientRequest(url: url.target)
+    request.method = .OPTIONS
+    _ = try await execute(request)
   }
 
   /// The body of the response is not read.

@@ -150,8 +150,8 @@ struct ManagerRole: NodeRole {
     control.duties.attach(images: { [api] in try await api.provideImage(of: $0, on: $1) })
     let backups = BackupContext(
       store: store, nodes: api.copier, sealer: SecretSealer(keys: membership.sealingKeys), node: configuration.nodeID,
-      dataDirectory: configuration.dataDirectory, logger: logger
-    ) { [api] in try await api.currentState() }
+      dataDirectory: configuration.dataDirectory, logger: logger,
+      exportImage: { [api] in try await api.export($0, to: $1) }, state: { [api] in try await api.currentState() })
     api.backups = backups
     control.duties.attach(backups)
     let forwarding = LeaderForwarding(

@@ -42,7 +42,7 @@ package struct RestoreRepository: Sendable {
     view = loss(view, before: before)
     let lost = view.volumes.filter { $0.hold == .lost }
     let unread = view.backupDestinations.filter { !request.destination.isEmpty && $0.id != destination.id }
-    let images = view.images.map(\.id.rawValue).sorted()
+    let images = view.images.filter { ImageBackups.sources(of: $0, in: view).isEmpty }.map(\.id.rawValue).sorted()
     let lists: KeyValuePairs = [
       "Takes the place of": loss.predecessor(in: before).map { [$0.id.rawValue] } ?? [],
       "Data to restore after the start": lost.map(\.name).sorted(),

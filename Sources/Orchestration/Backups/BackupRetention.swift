@@ -17,6 +17,8 @@ package struct BackupRetention {
   private struct Series: Hashable {
     var isEmpty: Bool
     var isIncomplete: Bool
+    var isRewritten: Bool
+    var isSuperseded: Bool
   }
 
   private var counts: [Unit: Int] = [:]
@@ -39,9 +41,12 @@ package struct BackupRetention {
   ///   - lastGood: the id of the one that was made last, which a wrong clock may have dated before others.
   package func expired(of snapshots: [BackupSnapshot], lastGood: String, now: Timestamp) -> [BackupSnapshot] {
     guard snapshots.contains(where: { $0.id == lastGood }) else { return [] }
-    // Snapshots that are empty, incomplete or from the future never take the place of others.
+    // Snapshots that are empty, flawed or from the future never take the place of others.
     let past = snapshots.filter { $0.time <= now }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
-    let series = Dictionary(grouping: past) { Series(isEmpty: $0.isEmpty, isIncomplete: $0.isIncomplete) }
+    let series = Dictionary(grouping: past) {
+      Series(
+        isEmpty: $0.isEmpty, isIncomplete: $0.isIncomplete, isRewritten: $0.isRewritten, isSuperseded: $0.isSuperseded)
+    }
     let kept = Set(series.values.flatMap(kept).map(\.id) + [lastGood])
     return past.filter { !kept.contains($0.id) }
   }

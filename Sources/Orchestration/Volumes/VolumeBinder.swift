@@ -114,9 +114,7 @@ package struct VolumeBinder {
       // Elsewhere a one-off command would take the claim away from its service.
       if !mount.createsSource, !task.isOneOff {
         demand.preferred = demand.preferred ?? first.nodeID
-        guard !mount.readOnly, demand.unpinned.map({ outranks(first, $0, of: task) }) ?? true else { continue }
-        demand.unpinned = first
-        demand.preferred = first.nodeID
+        if !mount.readOnly, demand.unpinned.map({ isDropped($0, by: task) }) ?? true { demand.unpinned = first }
       } else if claims.allSatisfy({ $0.nodeID == first.nodeID }) {
         anchors.append(first)
       } else {
@@ -140,11 +138,9 @@ package struct VolumeBinder {
     return demand
   }
 
-  /// A slot whose path and anonymous volume are on two nodes follows the one that it still mounts, or has used last.
-  private func outranks(_ path: ClusterVolume, _ other: ClusterVolume, of task: ClusterTask) -> Bool {
-    guard let target = other.owner?.target, other.nodeID != path.nodeID else { return false }
-    return service(task.serviceID)?.hasDropped(anonymousVolume: target) == true
-      || path.usedAt ?? .epoch > other.usedAt ?? .epoch
+  /// Such a volume does not take its slot from a path that it still mounts.
+  private func isDropped(_ volume: ClusterVolume, by task: ClusterTask) -> Bool {
+    volume.owner.map { service(task.serviceID)?.hasDropped(anonymousVolume: $0.target) == true } ?? false
   }
 
   /// A deploy leaves a path without a claim when no node fits. Its writers then follow the first that is placed.

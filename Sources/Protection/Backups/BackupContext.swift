@@ -2,12 +2,15 @@ package import ClusterModel
 package import ClusterStore
 package import Logging
 package import ManagerCore
+import NIOConcurrencyHelpers
 import Restic
 package import WarrenAPI
 
 /// What the leader's work on backups needs.
 package struct BackupContext: Sendable {
   package typealias Report = @Sendable (BackupProgress) async throws -> Void
+  /// Writes the archive of an image from a node that has it.
+  package typealias ImageExport = @Sendable (ImageRecord, ArchiveWriter) async throws -> Void
 
   let store: ClusterStore
   let nodes: VolumeCopier
@@ -17,11 +20,14 @@ package struct BackupContext: Sendable {
   let dataDirectory: String
   let logger: Logger
   let state: @Sendable () async throws -> Backup
+  let exportImage: ImageExport
+  /// The destinations that are being checked, pruned or repaired.
+  private let maintained = NIOLockedValueBox<Set<BackupDestination.ID>>([])
 
   /// - Parameter state: what `cluster backup` would write now.
   package init(
     store: ClusterStore, nodes: VolumeCopier, sealer: SecretSealer, node: NodeID, dataDirectory: String, logger: Logger,
-    state: @escaping @Sendable () async throws -> Backup
+    exportImage: @escaping ImageExport, state: @escaping @Sendable () async throws -> Backup
   ) {
     self.store = store
     self.nodes = nodes
@@ -30,6 +36,7 @@ package struct BackupContext: Sendable {
     self.dataDirectory = dataDirectory
     self.logger = logger
     self.state = state
+    self.exportImage = exportImage
   }
 
   func operations(on node: NodeID) throws(WarrenError) -> any BackupOperations {
@@ -41,7 +48,17 @@ package struct BackupContext: Sendable {
   func restic(_ part: Restic.Part, of destination: BackupDestination) throws -> Restic {
     var restic = Restic(try sealer.access(to: destination).owner, part)
     restic.cacheDirectory = "\(dataDirectory)/backup-cache"
+    restic.bandwidth = destination.bandwidth
     return restic
+  }
+
+  /// Checks, prunes and repairs of one destination wait for each other: each would take another's work for damage.
+  func maintaining<Value>(_ destination: BackupDestination, _ work: () async throws -> Value) async throws -> Value {
+    while !maintained.withLockedValue({ $0.insert(destination.id).inserted }) {
+      try await Task.sleep(for: .milliseconds(200))
+    }
+    defer { maintained.withLockedValue { _ = $0.remove(destination.id) } }
+    return try await work()
   }
 
   /// Does work of the leader's own, and stores how it went.
@@ -53,15 +70,20 @@ package struct BackupContext: Sendable {
     var record = store.view.backupRecord(subject, at: destination.id)
     let start = store.now()
     record.attemptedAt = start
+    var damage: String?
     do {
       try await work(&record)
       record.succeed(at: start)
     } catch {
       try Task.checkCancellation()
       record.fail("on \(node): \(error)")
+      if (error as? WarrenError)?.cause is RepositoryDamage { damage = record.error }
       logger.error("backup.failed", metadata: ["to": "\(destination.name)", "of": "\(subject)", "error": "\(error)"])
     }
-    try await store.update { [record] in try BackupRecords.report(record, in: &$0) }
+    try await store.update { [record, damage] transaction in
+      try BackupRecords.report(record, in: &transaction)
+      if let damage { try BackupChecks.noteDamage(damage, at: destination.id, now: start, in: &transaction) }
+    }
     return record
   }
 }

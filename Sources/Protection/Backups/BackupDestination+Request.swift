@@ -23,7 +23,17 @@ extension BackupDestination {
     if request.hasKeep { keep = request.keep }
     if request.hasStack { stack = request.stack.isEmpty ? "" : try view.findStack(request.stack).name }
     if request.hasMaxFreeze { maxFreeze = Duration(wire: request.maxFreeze) }
+    if request.hasVerifyEvery { verifyEvery = Duration(wire: request.verifyEvery) }
+    if request.hasDrillSchedule { drillSchedule = request.drillSchedule }
+    if request.hasBandwidth { bandwidth = request.bandwidth }
     try validate(in: view)
+  }
+
+  /// Nil if it has no scheduled drills.
+  var drills: JobSchedule? {
+    var drills = schedule
+    drills.expression = drillSchedule
+    return drillSchedule.isEmpty ? nil : drills
   }
 
   func validate(in view: StoreView) throws(WarrenError) {
@@ -37,6 +47,14 @@ extension BackupDestination {
     if maxFreeze < .milliseconds(1) || maxFreeze > .seconds(3600) {
       throw .invalid("--max-freeze is not valid", "it is out of range", "use 1ms to 1h")
     }
+    if verifyEvery != .zero, verifyEvery < .seconds(10) || verifyEvery > .seconds(366 * 86_400) {
+      throw .invalid("--verify-every is not valid", "it is out of range", "use 10s to 366d, or never")
+    }
+    if bandwidth != 0, !(1 << 10...1 << 40).contains(bandwidth) {
+      throw .invalid("--bandwidth is not valid", "it is out of range", "use 1KiB to 1TiB, or 0 for no limit")
+    }
+    if let drills { _ = try Timetable(drills) }
+    try view.require(requiredFeatureLevel)
     let others = view.backupDestinations.filter { $0.id != id }
     if others.contains(where: { $0.name.lowercased() == name.lowercased() }) {
       throw WarrenError(.alreadyExists, "backup destination \(name) exists; change it with 'warren backup update'")

@@ -16,13 +16,33 @@ package struct BackupLoops: Sendable {
   }
   private var store: ClusterStore { context.store }
 
-  /// Until cancelled. Each job has its own loop, because pruning can take hours.
+  /// Until cancelled. Each destination and job has its own loop, because a prune or a check can take hours.
   package func run() async {
     await withDiscardingTaskGroup { group in
       group.addTask { await align() }
       group.addTask { await repeating("poll-backups", collectRecords) }
-      group.addTask { await repeating("back-up-state", saveStates) }
-      group.addTask { await repeating("prune-backups", prune) }
+      group.addTask { await repeating("schedule-drills", scheduleDrills) }
+      var served: Set<BackupDestination.ID> = []
+      await store.follow([.backupDestination]) { view in
+        let ids = Set(view.backupDestinations.map(\.id))
+        for id in ids.subtracting(served) {
+          group.addTask { await repeating("back-up-state", at: id, saveState) }
+          group.addTask { await repeating("prune-backups", at: id, prune) }
+          group.addTask { await repeating("check-backups", at: id, check) }
+        }
+        served = ids
+      }
+    }
+  }
+
+  /// Until the destination is deleted.
+  private func repeating(
+    _ name: String, at id: BackupDestination.ID, _ work: (BackupDestination) async throws -> Void
+  ) async {
+    await LeaderLoop(name, of: id.rawValue, in: loops).run {
+      guard let destination = store.view.backupDestinations[id] else { return .done }
+      try await work(destination)
+      return .again(after: Self.interval)
     }
   }
 
@@ -67,20 +87,33 @@ package struct BackupLoops: Sendable {
     }
   }
 
-  private func saveStates() async throws {
-    for destination in store.view.backupDestinations {
-      let record = store.view.backupRecord(BackupRecord.state, at: destination.id)
-      let isDue = BackupTiming(destination.schedule)?.isDue(record, since: destination.meta.createdAt, now: store.now())
-      if isDue == true { try await BackupRepository(destination, context).saveState() }
+  private func saveState(_ destination: BackupDestination) async throws {
+    let view = store.view
+    let record = view.backupRecord(BackupRecord.state, at: destination.id)
+    let images = view.backupRecords.filter { $0.destinationID == destination.id && $0.imageName != nil }
+    let isDue = BackupTiming(destination.schedule)?.isDue(record, since: destination.meta.createdAt, now: store.now())
+    let isRetryDue = record.error.isEmpty && images.contains { BackupTiming.isRetryDue($0, now: store.now()) }
+    if isDue == true || isRetryDue { try await BackupRepository(destination, context).saveState() }
+  }
+
+  private func prune(_ destination: BackupDestination) async throws {
+    guard destination.isPrunedAutomatically, store.view.operationReadingBackups == nil,
+      BackupPruning.isPruningDue(at: destination.id, now: store.now(), in: store.view)
+    else { return }
+    try await BackupRepository(destination, context).prune()
+  }
+
+  private func check(_ destination: BackupDestination) async throws {
+    try await context.maintaining(destination) {
+      guard let subset = BackupChecks.dueSubset(at: destination, now: store.now(), in: store.view) else { return }
+      try await BackupRepository(destination, context).check(reading: subset)
     }
   }
 
-  private func prune() async throws {
-    for destination in store.view.backupDestinations {
-      // A restore may need a snapshot that has expired, and takes no lock.
-      if store.view.operations.contains(where: { $0.kind == .restoreBackup && !$0.isFinished }) { return }
-      guard BackupPruning.isPruningDue(at: destination.id, now: store.now(), in: store.view) else { continue }
-      try await BackupRepository(destination, context).prune()
+  private func scheduleDrills() async throws {
+    try await store.update(in: loops.term) { transaction in
+      try Drills.startDue(now: store.now(), in: &transaction)
+      try Drills.removeAbandonedCopies(in: &transaction)
     }
   }
 }

@@ -1,5 +1,5 @@
-import ClusterModel
-import ClusterStore
+package import ClusterModel
+package import ClusterStore
 import Orchestration
 
 /// When a repository is pruned, and of which snapshots.
@@ -7,7 +7,7 @@ enum BackupPruning {
   /// Pruning locks the repository, so it waits until the nodes have been quiet for a while.
   static func isPruningDue(at destination: BackupDestination.ID, now: Timestamp, in view: StoreView) -> Bool {
     let pruning = view.backupRecord(BackupRecord.pruning, at: destination)
-    let records = view.backupRecords.filter { $0.destinationID == destination }
+    let records = view.backupRecords.filter { $0.destinationID == destination && $0.subject != BackupRecord.check }
     let isBusy = records.contains { record in
       let isUp = view.volume(VolumeID(record.subject))?.nodeID.flatMap(view.node)?.state == .ready
       return record.isRunning && isUp || (Duration.zero ..< .seconds(15)).contains(now - record.meta.updatedAt)
@@ -26,13 +26,30 @@ enum BackupPruning {
   ) throws(WarrenError) -> [BackupSnapshot] {
     guard let keep = view.backupDestinations[destination]?.keep else { return [] }
     let retention = try BackupRetention(keep)
-    let own = snapshots.filter { $0.cluster == view.cluster?.id && $0.generation == view.cluster?.backupGeneration }
+    let own = snapshots.markingSuperseded(record: view.volume).filter {
+      $0.kind != .image && $0.cluster == view.cluster?.id && $0.generation == view.cluster?.backupGeneration
+    }
     let expired = Dictionary(grouping: own) { $0.volumeID?.rawValue ?? BackupRecord.state }.flatMap { subject, series in
       retention.expired(of: series, lastGood: view.backupRecord(subject, at: destination).snapshotID, now: now)
     }
     // While one volume of a service keeps failing, a restore needs the others as they were at its last success.
     let lastGood = Set(view.backupRecords.map(\.snapshotID))
     let moments = Set(own.filter { $0.members > 1 && lastGood.contains($0.id) }.map(\.moment))
-    return expired.filter { !moments.contains($0.moment) }
+    let removed = expired.filter { !moments.contains($0.moment) }
+    let removedIDs = Set(removed.map(\.id))
+    let needed = Set(snapshots.filter { !removedIDs.contains($0.id) }.flatMap(\.images))
+    // An image is saved before the state that needs it.
+    let images = snapshots.filter {
+      $0.kind == .image && $0.cluster == view.cluster?.id && now - $0.time > .seconds(86_400)
+        && !needed.contains($0.shortID) && !lastGood.contains($0.id)
+    }
+    return removed + images
+  }
+}
+
+extension StoreView {
+  /// It may need a snapshot that has expired, and takes no lock.
+  package var operationReadingBackups: ClusterOperation? {
+    operations.first { [.restoreBackup, .drill].contains($0.kind) && !$0.isFinished }
   }
 }

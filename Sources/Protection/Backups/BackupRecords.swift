@@ -21,7 +21,9 @@ package enum BackupRecords {
     let wanted = view.backupDestinations.flatMap { destination in
       let volumes = coverage.covered(by: destination).map(\.item.volume.id.rawValue)
       let others = [BackupRecord.state, BackupRecord.pruning, BackupRecord.check]
-      return (volumes + others).map { BackupRecord($0, at: destination.id) }
+      let images = ImageBackups.images(for: destination, in: view).map(ImageBackups.subject)
+      let drills = Drills.stacks(at: destination, coverage, in: view).map { BackupRecord.drillPrefix + $0 }
+      return (volumes + others + images + drills).map { BackupRecord($0, at: destination.id) }
     }
     let ids = Set(wanted.map(\.id))
     for record in view.backupRecords where !ids.contains(record.id) { try transaction.remove(record) }
@@ -42,14 +44,21 @@ package enum BackupRecords {
       record.snapshotID = reported.snapshotID.clipped(toBytes: 64)
       record.sizeBytes = reported.sizeBytes
       record.frozenFor = reported.frozenFor
+      record.sharesDisk = reported.sharesDisk
     }
     if record != stored { try transaction.put(record) }
   }
 
-  package static func store(_ destination: BackupDestination, in transaction: inout StoreTransaction) throws {
+  /// - Parameter sharesDisk: with the leader's data; nil if that was not looked at.
+  package static func store(
+    _ destination: BackupDestination, sharesDisk: Bool? = nil, in transaction: inout StoreTransaction
+  ) throws {
     try destination.validate(in: transaction.view)
     try transaction.put(destination)
     try alignBackups(in: &transaction)
+    var state = transaction.view.backupRecord(BackupRecord.state, at: destination.id)
+    state.sharesDisk = sharesDisk ?? state.sharesDisk
+    try transaction.put(state)
   }
 
   /// - Parameter policy: nil for what its services say, or the default.

@@ -1,6 +1,7 @@
 package import ClusterModel
 import ClusterStore
 import Logging
+import Orchestration
 import Restic
 import WarrenAPI
 
@@ -19,47 +20,80 @@ package struct BackupRepository: Sendable {
     try await context.restic(.cluster, of: destination).probe(writing: false)
     async let states = context.restic(.cluster, of: destination).snapshots()
     let volumes = try await context.restic(.volumes, of: destination).snapshots()
-    return (try await states + volumes).sorted(on: \.time)
+    return (try await states + volumes.markingSuperseded(record: context.store.view.volume)).sorted(on: \.time)
   }
 
+  /// Saves the images first, so that the state knows their snapshots.
+  /// - Returns: the results of the images that have failed, and that of the state.
   @discardableResult
-  func saveState() async throws -> BackupRecord {
-    try await context.attempt(BackupRecord.state, at: destination) { record in
+  func saveState(rereadsAll: Bool = false) async throws -> [BackupRecord] {
+    var images: [BackupRecord] = []
+    let state = try await context.attempt(BackupRecord.state, at: destination) { record in
       let restic = try context.restic(.cluster, of: destination)
       try await restic.probe()
+      images = try await ImageBackups.save(to: destination, rereadsAll: rereadsAll, context)
       let state = try await context.state()
       var bytes: [UInt8] = []
       try await state.write { bytes += $0 }
       var snapshot = BackupSnapshot(name: "cluster", kind: .state, cluster: state.cluster, time: state.madeAt)
       snapshot.generation = context.store.view.cluster?.backupGeneration ?? ""
+      snapshot.images = images.map { String($0.snapshotID.prefix(8)) }
       let saved = try await restic.backUp(bytes, named: "cluster.backup", as: snapshot)
+      try await restic.requireIndexedPacks()
       record.snapshotID = saved.id
       record.sizeBytes = saved.sizeBytes
+      record.sharesDisk = restic.sharesDisk(with: context.dataDirectory)
     }
+    return images.filter { !$0.error.isEmpty } + [state]
   }
 
-  func prune() async throws {
-    try await context.attempt(BackupRecord.pruning, at: destination) { record in
-      for part in Restic.Part.allCases {
-        let restic = try context.restic(part, of: destination)
-        let snapshots = try await restic.snapshots()
-        let expired = try BackupPruning.expired(
-          of: snapshots, at: destination.id, now: context.store.now(), in: context.store.view)
-        // A failed attempt may have forgotten snapshots and left their data.
-        if expired.isEmpty, record.error.isEmpty { continue }
-        try await restic.prune(forgetting: expired.map(\.id))
-        context.logger.info("backup.pruned", metadata: ["in": "\(restic.repository)", "snapshots": "\(expired.count)"])
+  /// The snapshots that `prune` would remove.
+  package func expiredSnapshots() async throws -> [BackupSnapshot] { try expired(of: try await snapshots()) }
+
+  private func expired(of snapshots: [BackupSnapshot]) throws -> [BackupSnapshot] {
+    try BackupPruning.expired(of: snapshots, at: destination.id, now: context.store.now(), in: context.store.view)
+  }
+
+  /// - Parameter always: also looks for unused data if no snapshot has expired.
+  /// - Returns: the result, and the snapshots that were removed.
+  @discardableResult
+  package func prune(always: Bool = false) async throws -> (result: BackupRecord, removed: [BackupSnapshot]) {
+    var removed: [BackupSnapshot] = []
+    let result = try await context.maintaining(destination) {
+      try await context.attempt(BackupRecord.pruning, at: destination) { record in
+        for part in Restic.Part.allCases {
+          let restic = try context.restic(part, of: destination)
+          let expired = try expired(of: try await restic.snapshots())
+          // A failed attempt may have forgotten snapshots and left their data.
+          if expired.isEmpty, record.error.isEmpty, !always { continue }
+          try await restic.prune(forgetting: expired.map(\.id))
+          removed += expired
+          context.logger.info(
+            "backup.pruned", metadata: ["in": "\(restic.repository)", "snapshots": "\(expired.count)"])
+        }
       }
     }
+    return (result, removed)
   }
 
   /// Checks both repositories, and that they still have each last good snapshot.
+  /// - Returns: a failure also while damage that was found earlier has not been read again.
   package func check(readingData: Bool) async throws -> BackupRecord {
+    let result = try await context.maintaining(destination) { try await check(reading: readingData ? .all : nil) }
+    return result.error.isEmpty ? context.store.view.damageResult(at: destination) ?? result : result
+  }
+
+  @discardableResult
+  func check(reading subset: Restic.Subset?) async throws -> BackupRecord {
     try await context.attempt(BackupRecord.check, at: destination) { _ in
+      let start = context.store.now()
       for part in Restic.Part.allCases {
         let restic = try context.restic(part, of: destination)
         try await restic.probe()
-        try await restic.check(readingData: readingData)
+        try await restic.check(reading: subset)
+      }
+      if let subset {
+        try await context.store.update { try BackupChecks.noteRead(subset, at: destination.id, start: start, in: &$0) }
       }
       let entries = BackupStatus(of: destination, in: context.store.view, now: context.store.now()).entries
       let ids = Set(try await snapshots().map(\.id) + [""])

@@ -2,6 +2,7 @@ package import ClusterModel
 package import ClusterStore
 import DataRules
 import ManagerCore
+import NIOConcurrencyHelpers
 import Orchestration
 
 /// What `backup run` saves to one destination.
@@ -9,6 +10,8 @@ package struct BackupRun: Sendable {
   package let destination: BackupDestination
   let items: [BackupPlan.Item]
   let includesState: Bool
+  /// See `BackupPlan.rereadsAll`.
+  var rereadsAll = false
 
   /// An empty argument selects all. A volume takes along those that must be of the same moment.
   /// - Throws: when no destination covers the selection.
@@ -32,23 +35,36 @@ package struct BackupRun: Sendable {
   }
 
   /// Reports one result for each item, and one for the state. The nodes work side by side.
-  package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws {
+  /// - Returns: whether all were saved.
+  @discardableResult
+  package func perform(_ context: BackupContext, report: @escaping BackupContext.Report) async throws -> Bool {
     try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
+    let isWhole = NIOLockedValueBox(true)
+    let note: BackupContext.Report = { progress in
+      if progress.result?.error.isEmpty == false { isWhole.withLockedValue { $0 = false } }
+      try await report(progress)
+    }
     try await withThrowingDiscardingTaskGroup { group in
       for case (let node?, let items) in Dictionary(grouping: items, by: \.volume.nodeID) {
-        group.addTask { try await save(items, on: node, context, report) }
+        group.addTask { try await save(items, on: node, context, note) }
       }
       guard includesState else { return }
       try await report(BackupProgress(BackupRecord.state, step: "uploading"))
-      let record = try await BackupRepository(destination, context).saveState()
-      try await report(BackupProgress(BackupRecord.state, result: record))
+      for record in try await BackupRepository(destination, context).saveState(rereadsAll: rereadsAll) {
+        try await note(BackupProgress(record.imageName ?? record.subject, result: record))
+      }
     }
+    if !rereadsAll, let damage = context.store.view.damageResult(at: destination) {
+      try await note(BackupProgress("repository", result: damage))
+    }
+    return isWhole.withLockedValue { $0 }
   }
 
   private func save(
     _ items: [BackupPlan.Item], on node: NodeID, _ context: BackupContext, _ report: BackupContext.Report
   ) async throws {
-    let plan = try BackupPlans.backupPlan(of: items, to: destination, sealer: context.sealer, in: context.store.view)
+    var plan = try BackupPlans.backupPlan(of: items, to: destination, sealer: context.sealer, in: context.store.view)
+    plan.rereadsAll = rereadsAll
     var open = items
     var reason = "node \(node) ended the backup early; see: warren backup list"
     do {

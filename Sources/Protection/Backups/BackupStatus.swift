@@ -15,6 +15,8 @@ package struct BackupStatus {
     var record: BackupRecord
     /// Nil for the leader's subjects.
     package var item: BackupPlan.Item?
+    /// Of a volume or a drill.
+    package var stack = ""
     package var state = State.ok
     package var reason = ""
     package var since = Timestamp.epoch
@@ -22,11 +24,15 @@ package struct BackupStatus {
 
   let destination: BackupDestination
   package private(set) var entries: [Entry] = []
+  /// One for each stack, by its name.
+  package private(set) var drills: [Entry] = []
+  package let check: BackupRecord
   private let now: Timestamp
 
   package init(of destination: BackupDestination, in view: StoreView, now: Timestamp) {
     self.destination = destination
     self.now = now
+    check = view.backupRecord(BackupRecord.check, at: destination.id)
     let timing = BackupTiming(destination.schedule)
     for subject in [BackupRecord.state, BackupRecord.pruning, BackupRecord.check] {
       let entry = Entry(name: subject, record: view.backupRecord(subject, at: destination.id))
@@ -35,12 +41,18 @@ package struct BackupStatus {
     for covered in BackupCoverage(view).entries where covered.isIn(stack: destination.stack) {
       let volume = covered.item.volume
       let record = view.backupRecord(volume.id.rawValue, at: destination.id)
-      var entry = Entry(name: volume.backupName, record: record, item: covered.item)
+      var entry = Entry(name: volume.backupName, record: record, item: covered.item, stack: covered.item.stack)
       if let exclusion = covered.exclusion {
         entry.state = .excluded
         entry.reason = exclusion
       }
       entries.append(entry.state == .excluded ? entry : judged(entry, timing, view))
+    }
+    for record in view.backupRecords.filter({ $0.destinationID == destination.id }).sorted(on: \.subject) {
+      if let name = record.imageName { entries.append(judged(Entry(name: name, record: record), timing, view)) }
+      guard record.subject.hasPrefix(BackupRecord.drillPrefix) else { continue }
+      let stack = String(record.subject.dropFirst(BackupRecord.drillPrefix.count))
+      drills.append(judged(Entry(name: stack, record: record, stack: stack), nil, view))
     }
   }
 
@@ -74,18 +86,26 @@ package struct BackupStatus {
     shown.sealedCredentials = []
     message.destination = shown.wire
     if let next = try? Timetable(destination.schedule).next(after: now) { message.nextRunAt = next.wire }
-    message.entries = entries.map { entry in
-      .with {
-        $0.name = entry.name
-        $0.nodeID = entry.item?.volume.nodeID?.rawValue ?? ""
-        $0.state = entry.state.rawValue
-        $0.reason = entry.reason
-        if entry.state == .excluded { return }
-        $0.method = entry.item?.policy.wire.method ?? .unspecified
-        $0.record = entry.record.wire
-      }
-    }
+    message.destination.verifyEvery = destination.verifyEvery.wire
+    message.entries = entries.map(\.wire)
+    message.drills = drills.map(\.wire)
+    message.check = check.wire
     return message
+  }
+}
+
+extension BackupStatus.Entry {
+  fileprivate var wire: Warren_V1_BackupStatus.Entry {
+    .with {
+      $0.name = name
+      $0.nodeID = item?.volume.nodeID?.rawValue ?? ""
+      $0.stack = stack
+      $0.state = state.rawValue
+      $0.reason = reason
+      if state == .excluded { return }
+      $0.method = item?.policy.wire.method ?? .unspecified
+      $0.record = record.wire
+    }
   }
 }
 

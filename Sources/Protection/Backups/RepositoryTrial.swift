@@ -1,6 +1,6 @@
 package import ClusterModel
 import ClusterStore
-import Foundation
+import ManagerCore
 import Restic
 
 /// Creates or opens a destination's repositories, and tries them from every connected node.
@@ -10,6 +10,8 @@ package struct RepositoryTrial: Sendable {
   package let credentials: BackupCredentials
   package private(set) var nodes: [NodeID] = []
   package private(set) var notes: [String] = []
+  /// With the data of this manager.
+  package private(set) var sharesDisk = false
 
   /// - Parameter given: a stored destination keeps what this leaves empty.
   package init(_ given: BackupAccess, for destination: BackupDestination, _ context: BackupContext) async throws {
@@ -20,8 +22,10 @@ package struct RepositoryTrial: Sendable {
       if access.environment.isEmpty { access.environment = old.environment }
       if access.sshKey.isEmpty { access.sshKey = old.sshKey }
       if access.knownHosts.isEmpty { access.knownHosts = old.knownHosts }
+      if access.caCertificates.isEmpty { access.caCertificates = old.caCertificates }
     }
     try access.validate()
+    if !access.caCertificates.isEmpty { try context.store.view.require(.verification) }
     if destination.sealedCredentials.isEmpty { try Self.requireOutsideData(destination, in: context.store.view) }
     do {
       let password = try await Restic.prepare(access, creating: destination.sealedCredentials.isEmpty)
@@ -30,8 +34,8 @@ package struct RepositoryTrial: Sendable {
       throw WarrenError(error.code, "on \(context.node): \(error)")
     }
     try await tryNodes(context)
-    let device = { (path: String) in (try? FileManager.default.attributesOfItem(atPath: "\(path)/."))?[.systemNumber] }
-    if access.repository.hasPrefix("/"), device(access.repository) as? UInt == device(context.dataDirectory) as? UInt {
+    sharesDisk = Restic(access, .cluster).sharesDisk(with: context.dataDirectory)
+    if sharesDisk {
       notes.append(
         "\(access.repository) is on the same file system as the data of \(context.node); is its disk mounted?")
     }

@@ -37,11 +37,7 @@ package struct BackupRestorer {
     let locations = try await beginAttempt(at: plan)
     for (item, location) in zip(plan.items, locations) {
       let fetch = try fetch(of: item, into: location, from: listing)
-      let step = "fetching \(item.record.name)"
-      report(step)
-      try await onNode(of: item) { node in
-        try await node.fetchSnapshot(fetch) { context.activity.report(CopyProgress(step, done: $0, of: $1), of: id) }
-      }
+      try await context.fetch(fetch, of: item.record.name, to: item.node, from: listing, for: id)
     }
     while try await !context.update({
       try RestoreSteps.stopUsers(of: plan, for: id, term: context.term, now: store.now(), in: &$0)
@@ -55,7 +51,9 @@ package struct BackupRestorer {
     }
     try Task.checkCancellation()
     for (item, location) in zip(plan.items, locations) where item.record.hostPath != nil {
-      try await onNode(of: item) { _ = try await $0.switchPath(location.dataID, .install) }
+      try await context.restoring(item.record.name, on: item.node) {
+        _ = try await $0.switchPath(location.dataID, .install)
+      }
     }
     try await context.update { try RestoreSteps.commit(plan, fetched: locations, for: id, now: store.now(), in: &$0) }
   }
@@ -107,18 +105,5 @@ package struct BackupRestorer {
       fetch.fileName = name
     }
     return fetch
-  }
-
-  /// A lost session is worth another attempt. Any other failure ends the restore.
-  private func onNode(of item: RestorePlan.Item, _ body: (any VolumeOperations) async throws -> Void) async throws {
-    do {
-      try await body(try context.nodes.operations(on: item.node, for: item.record.name))
-    } catch let error as WarrenError {
-      try Task.checkCancellation()
-      guard context.nodes.isConnected(item.node), error.code != .unavailable else {
-        throw WarrenError(.unavailable, "the connection to node \(item.node) was lost", cause: error)
-      }
-      throw WarrenError(error.code, "\(item.record.name) was not restored on node \(item.node); \(error.message)")
-    }
   }
 }

@@ -14,7 +14,7 @@ package struct RestorePlan: Sendable {
 
     var text: String {
       "\(record.hostPath ?? "volume \(record.name)") on node \(node), as of \(snapshot.timeText) "
-        + "(snapshot \(snapshot.id.prefix(8)))"
+        + "(snapshot \(snapshot.shortID))"
     }
   }
 
@@ -102,6 +102,7 @@ package struct RestorePlan: Sendable {
           "\(record.placeText) has no backup in \(request.destination), or none that old; "
           + "to look in all destinations: warren backup restore \(record.backupName)"
       }
+      if chosen[record.id] == nil { text = choice.refusal(ofNewerThan: nil, of: record) ?? text }
       warnings.append(record.finding(.dataMissing, text))
     }
     for (home, group) in Dictionary(grouping: outermost, by: { $0.nodeID ?? chosen[$0.id]?.node }) {
@@ -154,6 +155,9 @@ package struct RestorePlan: Sendable {
     let record = item.record
     var texts = choice.alternatives(to: item.snapshot, of: record)
     if !view.hasMade(item.snapshot) { texts.append("the snapshot of \(record.name) was made by another cluster") }
+    if item.snapshot.isRewritten {
+      texts.append("restic has rewritten the snapshot of \(record.name); check its files")
+    }
     if item.snapshot.isEmpty { texts.append("the snapshot of \(record.name) is empty; --at chooses an earlier one") }
     let tied = Set(graph.sameMoment(as: [record]).records.map(\.id))
     let later = items.first {

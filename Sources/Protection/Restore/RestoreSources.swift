@@ -23,14 +23,14 @@ package struct RestoreSources: Sendable {
   package func list(for request: RestoreRequest, in view: StoreView) async throws -> Listing {
     let destinations =
       request.destination.isEmpty
-      ? view.backupDestinations.sorted(on: \.name) : [try view.findBackupDestination(request.destination)]
+      ? Array(view.backupDestinations) : [try view.findBackupDestination(request.destination)]
     if destinations.isEmpty {
       throw WarrenError(.notFound, "the cluster has no backup destination; add the repository with 'warren backup add'")
     }
     var listing = Listing()
-    for destination in destinations {
+    for (destination, result) in await read(destinations) {
       do {
-        for snapshot in try await snapshots(try access(destination)) where listing.destinations[snapshot.id] == nil {
+        for snapshot in try result.get() where listing.destinations[snapshot.id] == nil {
           listing.snapshots.append(snapshot)
           listing.destinations[snapshot.id] = destination
         }
@@ -42,6 +42,22 @@ package struct RestoreSources: Sendable {
     }
     if listing.errors.count == destinations.count, let error = listing.errors.first { throw error }
     return listing
+  }
+
+  /// Side by side. The results are sorted by name.
+  private func read(_ destinations: [BackupDestination]) async -> [(
+    BackupDestination, Result<[BackupSnapshot], any Error>
+  )] {
+    await withTaskGroup(of: (BackupDestination, Result<[BackupSnapshot], any Error>).self) { group in
+      for destination in destinations {
+        group.addTask {
+          do { return (destination, .success(try await snapshots(try access(destination)))) } catch {
+            return (destination, .failure(error))
+          }
+        }
+      }
+      return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0.name < $1.0.name }
+    }
   }
 }
 

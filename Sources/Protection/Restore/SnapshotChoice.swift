@@ -2,6 +2,7 @@ import ClusterModel
 import ClusterStore
 import DataRules
 import ManagerCore
+import Orchestration
 
 /// Matches snapshots with records, and chooses those to restore. Pure.
 ///
@@ -14,8 +15,13 @@ struct SnapshotChoice {
   private let nearMisses: [BackupSnapshot]
   /// The `--at` of the cluster's restore, unless the request has its own. It holds for data that is still lost.
   private let lostDataLimit: Timestamp?
+  /// Those that are passed over because restic has rewritten them.
+  private let rewritten: [BackupSnapshot]
 
-  init(_ all: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
+  init(_ listed: [BackupSnapshot], for request: RestoreRequest, in view: StoreView) {
+    let current = listed.markingSuperseded(record: view.volume).filter { !$0.isSuperseded }
+    let all = current.filter { !$0.isRewritten || request.acceptsRewritten }
+    rewritten = request.acceptsRewritten ? [] : current.filter { $0.isRewritten && $0.isUsable(at: request.at) }
     self.view = view
     lostDataLimit = request.at == nil ? view.firstRestoreOfLostData?.restore?.at : nil
     nearMisses = all.filter { !$0.isUsable(at: request.at) && $0.isUsable(at: request.at.map { $0 + .seconds(3600) }) }
@@ -34,7 +40,7 @@ struct SnapshotChoice {
   /// The stored record, or a new one for data that was deleted.
   func record(named name: String) throws(WarrenError) -> ClusterVolume? {
     if let record = try view.volumeIfAny(name) { return record }
-    return snapshots.first { $0.name.lowercased() == name.lowercased() }.map(record)
+    return (snapshots + rewritten).first { $0.name.lowercased() == name.lowercased() }.map(record)
   }
 
   /// Of a stack with services, what those mount. Of a deleted one, all that has a snapshot.
@@ -43,7 +49,7 @@ struct SnapshotChoice {
     let services = view.services.filter { $0.spec.project == stack && !$0.deleting }
     let mounted = services.flatMap(resolver.data)
     var found = mounted.filter(\.isWritten).compactMap { view.volume($0.record.id) }
-    for snapshot in snapshots where snapshot.stack == stack && !found.contains(where: snapshot.isOf) {
+    for snapshot in snapshots + rewritten where snapshot.stack == stack && !found.contains(where: snapshot.isOf) {
       let record = record(of: snapshot)
       let isMounted =
         mounted.contains { $0.record.backupName == record.backupName }
@@ -75,9 +81,18 @@ struct SnapshotChoice {
     return snapshots.filter { $0.moment == chosen.moment && !$0.isOf(record) }.map(self.record(of:))
   }
 
+  /// For people: why the newest snapshot of the record is passed over, if it is.
+  func refusal(ofNewerThan chosen: BackupSnapshot?, of record: ClusterVolume) -> String? {
+    guard let newest = rewritten.filter({ $0.isOf(record) }).max(by: { $0.time < $1.time }),
+      newest.time > chosen?.time ?? .epoch
+    else { return nil }
+    return "restic has rewritten the snapshot of \(record.backupName) of \(newest.timeText), and its repair cuts "
+      + "lost data out of files; if it was only tagged or copied, restore it with --accept-rewritten"
+  }
+
   /// For people: other snapshots that may have been meant.
   func alternatives(to chosen: BackupSnapshot, of record: ClusterVolume) -> [String] {
-    var texts: [String] = []
+    var texts = [refusal(ofNewerThan: chosen, of: record)].compactMap(\.self)
     if let next = nearMisses.filter({ $0.isOf(record) }).min(by: { $0.time < $1.time }) {
       texts.append("\(record.name) also has a snapshot of \(next.timeText), shortly after the time of --at")
     }

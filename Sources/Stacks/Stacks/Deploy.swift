@@ -3,6 +3,7 @@ package import ClusterStore
 package import DataRules
 import Ingress
 package import ManagerCore
+import WarrenProto
 
 /// Makes the store what files declare, in one transaction: the plan of `apply`, `stack deploy` and `stack rollback`.
 /// Pure: a dry run is the same plan in a transaction that is not committed.
@@ -114,6 +115,9 @@ package struct Deploy: Sendable {
     outcome.findings += relative.findings.distinct(by: \.self)
     outcome.paths = relative.resolved
     try intent?.finish(&outcome, in: &transaction, now: context.now)
+    if let stack, let files = intent?.wire.files {
+      try ProjectFiles.keep(files, ofStack: stack, sealer: context.sealer, in: &transaction)
+    }
     return outcome
   }
 

@@ -16,6 +16,7 @@ package enum StackRecords {
     let services = updateMembers(of: &stack, to: members, in: transaction.view)
     if stack.members.isEmpty || stack.deleting {
       try DeployHistory.dropDeploys(stack.deploys, of: &stack, in: &transaction)
+      stack.filesDeploy = 0
     } else if stack.deploys.isEmpty, !services.isEmpty {
       var deploy = DeployHistory.snapshot(of: services, as: 1, of: stack, in: transaction.view)
       deploy.isAdopted = true

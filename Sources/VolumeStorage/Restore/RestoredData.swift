@@ -16,7 +16,8 @@ package struct RestoredData: Sendable {
     try await directories.make(fetch.volume.dataID, name: fetch.volume.name) { data in
       let parent = FilePath(data).removingLastComponent().string
       let top = try await Self.fetch(fetch, in: parent, allowsFile: Self.isPlainName(fetch.fileName), download)
-      try checked(rename(top, fileType(of: top) == S_IFDIR ? data : "\(data)/\(fetch.fileName)"))
+      let isNested = fileType(of: top) != S_IFDIR || fetch.isScratch && Self.isPlainName(fetch.fileName)
+      try checked(rename(top, isNested ? "\(data)/\(fetch.fileName)" : data))
       try await Program.removeTree("\(parent)/fetched")
       try await onOwnThread { try StoredRecord(fetch.volume).write(to: "\(parent)/record.json") }
       try await VolumeDirectories.syncFileSystem(of: data)

@@ -15,6 +15,9 @@ extension WarrenClient {
     var options = options
     // The manager runs restic several times, which may take longer than a unary call may by default.
     options.timeout = options.timeout ?? .seconds(600)
+    // An older manager would ignore these.
+    let isNew = request.hasVerifyEvery || request.hasDrillSchedule || request.hasBandwidth
+    if isNew || !request.access.caCertificates.isEmpty { try await require(.verification, options) }
     return try await call(needing: .safeguards) { try await $0.putBackupDestination(request, options: options) }
   }
 }

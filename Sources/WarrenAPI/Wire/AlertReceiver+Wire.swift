@@ -47,6 +47,8 @@ extension AlertNotice {
     if wire.hasEndedAt { endedAt = Timestamp(wire: wire.endedAt) }
     isDelivered = wire.delivered
     flapHold = Duration(wire: wire.flapHold)
+    if wire.hasRaisedAt { raisedAt = Timestamp(wire: wire.raisedAt) }
+    isWithdrawn = wire.withdrawn
   }
 
   var wire: Warren_V1_AlertNotice {
@@ -55,6 +57,8 @@ extension AlertNotice {
       if let endedAt { $0.endedAt = endedAt.wire }
       $0.delivered = isDelivered
       $0.flapHold = flapHold.wire
+      if let raisedAt { $0.raisedAt = raisedAt.wire }
+      $0.withdrawn = isWithdrawn
     }
   }
 }

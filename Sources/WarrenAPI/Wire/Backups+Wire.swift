@@ -5,12 +5,14 @@ package import WarrenProto
 extension BackupPolicy {
   package init(wire: Warren_V1_BackupPolicy) throws(WarrenError) {
     self.init(try Method(wire: wire.method, field: "BackupPolicy.method"), command: wire.command)
+    verify = wire.verify
   }
 
   package var wire: Warren_V1_BackupPolicy {
     .with {
       $0.method = Warren_V1_BackupMethod(method)
       $0.command = command
+      $0.verify = verify
     }
   }
 }
@@ -23,6 +25,9 @@ extension BackupDestination {
     keep = wire.keep
     stack = wire.stack
     maxFreeze = Duration(wire: wire.maxFreeze)
+    if wire.hasVerifyEvery { verifyEvery = Duration(wire: wire.verifyEvery) }
+    drillSchedule = wire.drillSchedule
+    bandwidth = wire.bandwidth
     sealedCredentials = Array(wire.sealedCredentials)
     unknown = UnknownFields(of: wire)
   }
@@ -37,6 +42,9 @@ extension BackupDestination {
       $0.keep = keep
       $0.stack = stack
       $0.maxFreeze = maxFreeze.wire
+      if verifyEvery != Self.defaultVerifyEvery { $0.verifyEvery = verifyEvery.wire }
+      $0.drillSchedule = drillSchedule
+      $0.bandwidth = bandwidth
       $0.sealedCredentials = Data(sealedCredentials)
       $0.restore(unknown)
     }
@@ -49,6 +57,7 @@ extension BackupAccess {
     environment = wire.environment
     sshKey = wire.sshKey
     knownHosts = wire.knownHosts
+    caCertificates = wire.caCertificates
   }
 
   package var wire: Warren_V1_BackupAccess {
@@ -58,6 +67,7 @@ extension BackupAccess {
       $0.environment = environment
       $0.sshKey = sshKey
       $0.knownHosts = knownHosts
+      $0.caCertificates = caCertificates
     }
   }
 }
@@ -75,6 +85,9 @@ extension BackupRecord {
     snapshotID = wire.snapshotID
     sizeBytes = wire.sizeBytes
     frozenFor = Duration(wire: wire.frozenFor)
+    sharesDisk = wire.sharesDisk
+    if wire.hasProgress { progress = CheckProgress(wire: wire.progress) }
+    if wire.hasDamage { damage = BackupDamage(wire.damage.text, foundAt: Timestamp(wire: wire.damage.foundAt)) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -92,7 +105,32 @@ extension BackupRecord {
       $0.snapshotID = snapshotID
       $0.sizeBytes = sizeBytes
       $0.frozenFor = frozenFor.wire
+      $0.sharesDisk = sharesDisk
+      if let progress { $0.progress = progress.wire }
+      if let damage {
+        $0.damage.foundAt = damage.foundAt.wire
+        $0.damage.text = damage.text
+      }
       $0.restore(unknown)
+    }
+  }
+}
+
+extension CheckProgress {
+  fileprivate init(wire: Warren_V1_CheckProgress) {
+    self.init()
+    parts = Int(wire.parts)
+    partsRead = Int(wire.partsRead)
+    if wire.hasPartReadAt { partReadAt = Timestamp(wire: wire.partReadAt) }
+    if wire.hasAllReadAt { allReadAt = Timestamp(wire: wire.allReadAt) }
+  }
+
+  fileprivate var wire: Warren_V1_CheckProgress {
+    .with {
+      $0.parts = UInt32(clamping: parts)
+      $0.partsRead = UInt32(clamping: partsRead)
+      if let partReadAt { $0.partReadAt = partReadAt.wire }
+      if let allReadAt { $0.allReadAt = allReadAt.wire }
     }
   }
 }
@@ -103,6 +141,7 @@ extension BackupPlan {
       destination: BackupDestination(wire: wire.destination), access: BackupAccess(wire: wire.access),
       cluster: ClusterID(wire.clusterID))
     generation = wire.generation
+    rereadsAll = wire.rereadsAll
     for entry in wire.items {
       var item = Item(try ClusterVolume(wire: entry.volume), policy: try BackupPolicy(wire: entry.policy))
       item.stack = entry.stack
@@ -118,6 +157,7 @@ extension BackupPlan {
     message.access = access.wire
     message.clusterID = cluster.rawValue
     message.generation = generation
+    message.rereadsAll = rereadsAll
     message.items = items.map { item in
       .with {
         $0.volume = item.volume.wire
@@ -164,6 +204,8 @@ extension BackupSnapshot {
       $0.stack = stack
       $0.nodeID = node?.rawValue ?? ""
       $0.incomplete = isIncomplete
+      $0.rewritten = isRewritten
+      $0.superseded = isSuperseded
     }
   }
 }

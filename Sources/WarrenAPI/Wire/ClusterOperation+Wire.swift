@@ -69,6 +69,11 @@ extension ClusterOperation.Work {
         VolumeCopy(wire: stored.trashed), on: NodeID(stored.nodeID), newName: stored.newName, replaces: stored.replace)
       request.replacesEmpty = stored.replacesEmpty
       self = .undeleteVolume(request, try stage())
+    case .drill:
+      var drill = Drill(destination: wire.drill.destination)
+      if wire.drill.hasRestoreTime { drill.restoreTime = Duration(wire: wire.drill.restoreTime) }
+      if wire.drill.hasStartTime { drill.startTime = Duration(wire: wire.drill.startTime) }
+      self = .drill(drill, try stage())
     }
   }
 
@@ -95,6 +100,10 @@ extension ClusterOperation.Work {
       wire.undelete.newName = request.newName ?? ""
       wire.undelete.replace = request.replaces
       wire.undelete.replacesEmpty = request.replacesEmpty
+    case .drill(let drill, _):
+      wire.drill.destination = drill.destination
+      if let time = drill.restoreTime { wire.drill.restoreTime = time.wire }
+      if let time = drill.startTime { wire.drill.startTime = time.wire }
     }
   }
 }

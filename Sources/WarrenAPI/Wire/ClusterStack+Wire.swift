@@ -1,4 +1,5 @@
 package import ClusterModel
+import FoundationEssentials
 package import WarrenProto
 
 extension ClusterStack {
@@ -12,6 +13,8 @@ extension ClusterStack {
     disowned = try wire.disowned.map(ObjectName.init(wire:))
     deleting = wire.deleting
     prunedImages = wire.prunedImages
+    sealedFiles = Array(wire.sealedFiles)
+    filesDeploy = wire.filesDeploy
     unknown = UnknownFields(of: wire)
   }
 
@@ -26,6 +29,8 @@ extension ClusterStack {
       $0.disowned = disowned.map(\.wire)
       $0.deleting = deleting
       $0.prunedImages = prunedImages
+      $0.sealedFiles = Data(sealedFiles)
+      $0.filesDeploy = filesDeploy
       $0.restore(unknown)
     }
   }

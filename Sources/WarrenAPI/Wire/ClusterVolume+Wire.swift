@@ -22,6 +22,7 @@ extension ClusterVolume {
     if wire.hasStandby { standby = try StandbyPolicy(wire: wire.standby) }
     if wire.hasDeclaredStandby { declaredStandby = try StandbyPolicy(wire: wire.declaredStandby) }
     if wire.hasSuperseded { superseded = Superseded(wire: wire.superseded) }
+    if wire.hasEpochStart { epochStart = Timestamp(wire: wire.epochStart) }
     if wire.disposal != .unspecified {
       disposal = try Disposal(wire: wire.disposal, field: "Volume.disposal")
     }
@@ -54,6 +55,7 @@ extension ClusterVolume {
     message.path = path
     if let backup { message.backup = backup.wire }
     if let inheritedBackup { message.inheritedBackup = inheritedBackup.wire }
+    if let epochStart { message.epochStart = epochStart.wire }
     if let standby { message.standby = standby.wire }
     if let declaredStandby { message.declaredStandby = declaredStandby.wire }
     if let superseded { message.superseded = superseded.wire }

@@ -9,6 +9,7 @@ extension RestoreRequest {
     newName = wire.newName
     node = NodeID(wire: wire.nodeID)
     isAlone = wire.alone
+    acceptsRewritten = wire.acceptRewritten
     choices = wire.choices.mapValues { NodeID($0) }
   }
 
@@ -21,6 +22,7 @@ extension RestoreRequest {
       $0.newName = newName
       $0.nodeID = node?.rawValue ?? ""
       $0.alone = isAlone
+      $0.acceptRewritten = acceptsRewritten
       $0.choices = choices.mapValues(\.rawValue)
     }
   }
@@ -34,6 +36,7 @@ extension SnapshotFetch {
     self.init(snapshot, from: BackupAccess(wire: wire.access), into: VolumeCopy(wire: wire.volume))
     fileName = wire.fileName
     requiresEmptyPath = wire.requiresEmptyPath
+    isScratch = wire.isScratch
   }
 
   /// Of the snapshot, a node needs only the id and the top entry.
@@ -45,6 +48,7 @@ extension SnapshotFetch {
       $0.volume = volume.wire
       $0.fileName = fileName
       $0.requiresEmptyPath = requiresEmptyPath
+      $0.isScratch = isScratch
     }
   }
 }

@@ -75,6 +75,9 @@ package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// a GET request every minute, and no conditions
   case heartbeat // = 5
+
+  /// of an smtp or smtps URL; needs feature level 11
+  case email // = 6
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -89,6 +92,7 @@ package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIt
     case 3: self = .slack
     case 4: self = .discord
     case 5: self = .heartbeat
+    case 6: self = .email
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -101,6 +105,7 @@ package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIt
     case .slack: return 3
     case .discord: return 4
     case .heartbeat: return 5
+    case .email: return 6
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -113,6 +118,7 @@ package nonisolated enum Warren_V1_AlertFormat: SwiftProtobuf.Enum, Swift.CaseIt
     .slack,
     .discord,
     .heartbeat,
+    .email,
   ]
 
 }
@@ -303,6 +309,22 @@ package nonisolated struct Warren_V1_AlertNotice: @unchecked Sendable {
   /// Clears the value of `flapHold`. Subsequent reads from it will return its default value.
   package mutating func clearFlapHold() {_uniqueStorage()._flapHold = nil}
 
+  /// or last repeated
+  package var raisedAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._raisedAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._raisedAt = newValue}
+  }
+  /// Returns true if `raisedAt` has been explicitly set.
+  package var hasRaisedAt: Bool {_storage._raisedAt != nil}
+  /// Clears the value of `raisedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRaisedAt() {_uniqueStorage()._raisedAt = nil}
+
+  /// it has ended because its subject is gone
+  package var withdrawn: Bool {
+    get {_storage._withdrawn}
+    set {_uniqueStorage()._withdrawn = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -423,11 +445,32 @@ package nonisolated struct Warren_V1_GetStatusResponse: Sendable {
 
   package var services: UInt32 = 0
 
+  package var gaps: [Warren_V1_ProtectionGap] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _healthy: Bool? = nil
+}
+
+/// Something that is not protected. It is not a fault, and sends no alert.
+package nonisolated struct Warren_V1_ProtectionGap: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var kind: String = String()
+
+  package var subject: String = String()
+
+  package var summary: String = String()
+
+  package var nextStep: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Warren_V1_AddAlertRequest: Sendable {
@@ -475,6 +518,9 @@ package nonisolated struct Warren_V1_AddAlertResponse: Sendable {
   package var hasAlert: Bool {self._alert != nil}
   /// Clears the value of `alert`. Subsequent reads from it will return its default value.
   package mutating func clearAlert() {self._alert = nil}
+
+  /// why its URL does not answer
+  package var warning: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -623,7 +669,7 @@ nonisolated extension Warren_V1_ConditionSeverity: SwiftProtobuf._ProtoNameProvi
 }
 
 nonisolated extension Warren_V1_AlertFormat: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ALERT_FORMAT_UNSPECIFIED\0\u{1}ALERT_FORMAT_JSON\0\u{1}ALERT_FORMAT_NTFY\0\u{1}ALERT_FORMAT_SLACK\0\u{1}ALERT_FORMAT_DISCORD\0\u{1}ALERT_FORMAT_HEARTBEAT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ALERT_FORMAT_UNSPECIFIED\0\u{1}ALERT_FORMAT_JSON\0\u{1}ALERT_FORMAT_NTFY\0\u{1}ALERT_FORMAT_SLACK\0\u{1}ALERT_FORMAT_DISCORD\0\u{1}ALERT_FORMAT_HEARTBEAT\0\u{1}ALERT_FORMAT_EMAIL\0")
 }
 
 nonisolated extension Warren_V1_ConditionSubject: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -885,13 +931,15 @@ nonisolated extension Warren_V1_AlertReceiver: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AlertNotice"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}condition\0\u{3}ended_at\0\u{1}delivered\0\u{3}flap_hold\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}condition\0\u{3}ended_at\0\u{1}delivered\0\u{3}flap_hold\0\u{3}raised_at\0\u{1}withdrawn\0")
 
   fileprivate class _StorageClass {
     var _condition: Warren_V1_Condition? = nil
     var _endedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _delivered: Bool = false
     var _flapHold: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _raisedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _withdrawn: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -906,6 +954,8 @@ nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobu
       _endedAt = source._endedAt
       _delivered = source._delivered
       _flapHold = source._flapHold
+      _raisedAt = source._raisedAt
+      _withdrawn = source._withdrawn
     }
   }
 
@@ -928,6 +978,8 @@ nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobu
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._endedAt) }()
         case 3: try { try decoder.decodeSingularBoolField(value: &_storage._delivered) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._flapHold) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._raisedAt) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._withdrawn) }()
         default: break
         }
       }
@@ -952,6 +1004,12 @@ nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._flapHold {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
       } }()
+      try { if let v = _storage._raisedAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._withdrawn != false {
+        try visitor.visitSingularBoolField(value: _storage._withdrawn, fieldNumber: 6)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -965,6 +1023,8 @@ nonisolated extension Warren_V1_AlertNotice: SwiftProtobuf.Message, SwiftProtobu
         if _storage._endedAt != rhs_storage._endedAt {return false}
         if _storage._delivered != rhs_storage._delivered {return false}
         if _storage._flapHold != rhs_storage._flapHold {return false}
+        if _storage._raisedAt != rhs_storage._raisedAt {return false}
+        if _storage._withdrawn != rhs_storage._withdrawn {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1088,7 +1148,7 @@ nonisolated extension Warren_V1_GetStatusRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GetStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}healthy\0\u{1}conditions\0\u{1}omitted\0\u{1}silences\0\u{1}nodes\0\u{1}services\0\u{1}gaps\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1102,6 +1162,7 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.silences) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.services) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gaps) }()
       default: break
       }
     }
@@ -1130,6 +1191,9 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if self.services != 0 {
       try visitor.visitSingularUInt32Field(value: self.services, fieldNumber: 6)
     }
+    if !self.gaps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.gaps, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1140,6 +1204,52 @@ nonisolated extension Warren_V1_GetStatusResponse: SwiftProtobuf.Message, SwiftP
     if lhs.silences != rhs.silences {return false}
     if lhs.nodes != rhs.nodes {return false}
     if lhs.services != rhs.services {return false}
+    if lhs.gaps != rhs.gaps {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ProtectionGap: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ProtectionGap"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}subject\0\u{1}summary\0\u{3}next_step\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.summary) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.nextStep) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 2)
+    }
+    if !self.summary.isEmpty {
+      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 3)
+    }
+    if !self.nextStep.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextStep, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ProtectionGap, rhs: Warren_V1_ProtectionGap) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.subject != rhs.subject {return false}
+    if lhs.summary != rhs.summary {return false}
+    if lhs.nextStep != rhs.nextStep {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1206,7 +1316,7 @@ nonisolated extension Warren_V1_AddAlertRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_AddAlertResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AddAlertResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alert\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alert\0\u{1}warning\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1215,6 +1325,7 @@ nonisolated extension Warren_V1_AddAlertResponse: SwiftProtobuf.Message, SwiftPr
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._alert) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.warning) }()
       default: break
       }
     }
@@ -1228,11 +1339,15 @@ nonisolated extension Warren_V1_AddAlertResponse: SwiftProtobuf.Message, SwiftPr
     try { if let v = self._alert {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.warning.isEmpty {
+      try visitor.visitSingularStringField(value: self.warning, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_AddAlertResponse, rhs: Warren_V1_AddAlertResponse) -> Bool {
     if lhs._alert != rhs._alert {return false}
+    if lhs.warning != rhs.warning {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -92,6 +92,28 @@ package nonisolated struct Warren_V1_BackupDestination: @unchecked Sendable {
     set {_uniqueStorage()._sealedCredentials = newValue}
   }
 
+  /// These need feature level 11.
+  package var verifyEvery: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._verifyEvery ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._verifyEvery = newValue}
+  }
+  /// Returns true if `verifyEvery` has been explicitly set.
+  package var hasVerifyEvery: Bool {_storage._verifyEvery != nil}
+  /// Clears the value of `verifyEvery`. Subsequent reads from it will return its default value.
+  package mutating func clearVerifyEvery() {_uniqueStorage()._verifyEvery = nil}
+
+  /// in the time zone of the schedule; empty = none
+  package var drillSchedule: String {
+    get {_storage._drillSchedule}
+    set {_uniqueStorage()._drillSchedule = newValue}
+  }
+
+  /// bytes per second, of each node; 0 = no limit
+  package var bandwidth: Int64 {
+    get {_storage._bandwidth}
+    set {_uniqueStorage()._bandwidth = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -114,6 +136,9 @@ package nonisolated struct Warren_V1_BackupAccess: Sendable {
   package var sshKey: String = String()
 
   package var knownHosts: String = String()
+
+  /// PEM
+  package var caCertificates: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -164,7 +189,7 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
     set {_uniqueStorage()._destinationID = newValue}
   }
 
-  /// a volume's id, "cluster state", "pruning" or "check"
+  /// a volume's id, "cluster state", "pruning", "check", "image NAME" or "drill STACK"
   package var subject: String {
     get {_storage._subject}
     set {_uniqueStorage()._subject = newValue}
@@ -228,6 +253,31 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
   /// Clears the value of `frozenFor`. Subsequent reads from it will return its default value.
   package mutating func clearFrozenFor() {_uniqueStorage()._frozenFor = nil}
 
+  /// the repository is on the file system of the data
+  package var sharesDisk: Bool {
+    get {_storage._sharesDisk}
+    set {_uniqueStorage()._sharesDisk = newValue}
+  }
+
+  /// Only of the subject "check".
+  package var progress: Warren_V1_CheckProgress {
+    get {_storage._progress ?? Warren_V1_CheckProgress()}
+    set {_uniqueStorage()._progress = newValue}
+  }
+  /// Returns true if `progress` has been explicitly set.
+  package var hasProgress: Bool {_storage._progress != nil}
+  /// Clears the value of `progress`. Subsequent reads from it will return its default value.
+  package mutating func clearProgress() {_uniqueStorage()._progress = nil}
+
+  package var damage: Warren_V1_BackupDamage {
+    get {_storage._damage ?? Warren_V1_BackupDamage()}
+    set {_uniqueStorage()._damage = newValue}
+  }
+  /// Returns true if `damage` has been explicitly set.
+  package var hasDamage: Bool {_storage._damage != nil}
+  /// Clears the value of `damage`. Subsequent reads from it will return its default value.
+  package mutating func clearDamage() {_uniqueStorage()._damage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -235,83 +285,173 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Warren_V1_PutBackupDestinationRequest: Sendable {
+/// How far the checks have come in reading all data.
+package nonisolated struct Warren_V1_CheckProgress: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var parts: UInt32 = 0
 
-  package var requestID: String = String()
+  package var partsRead: UInt32 = 0
 
-  /// it must exist, and keeps what is absent here
-  package var update: Bool = false
-
-  /// an update keeps the fields that are empty, and the repository
-  package var access: Warren_V1_BackupAccess {
-    get {_access ?? Warren_V1_BackupAccess()}
-    set {_access = newValue}
+  package var partReadAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_partReadAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_partReadAt = newValue}
   }
-  /// Returns true if `access` has been explicitly set.
-  package var hasAccess: Bool {self._access != nil}
-  /// Clears the value of `access`. Subsequent reads from it will return its default value.
-  package mutating func clearAccess() {self._access = nil}
+  /// Returns true if `partReadAt` has been explicitly set.
+  package var hasPartReadAt: Bool {self._partReadAt != nil}
+  /// Clears the value of `partReadAt`. Subsequent reads from it will return its default value.
+  package mutating func clearPartReadAt() {self._partReadAt = nil}
 
-  package var schedule: String {
-    get {_schedule ?? String()}
-    set {_schedule = newValue}
+  package var allReadAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_allReadAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_allReadAt = newValue}
   }
-  /// Returns true if `schedule` has been explicitly set.
-  package var hasSchedule: Bool {self._schedule != nil}
-  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
-  package mutating func clearSchedule() {self._schedule = nil}
-
-  package var timeZone: String {
-    get {_timeZone ?? String()}
-    set {_timeZone = newValue}
-  }
-  /// Returns true if `timeZone` has been explicitly set.
-  package var hasTimeZone: Bool {self._timeZone != nil}
-  /// Clears the value of `timeZone`. Subsequent reads from it will return its default value.
-  package mutating func clearTimeZone() {self._timeZone = nil}
-
-  package var keep: String {
-    get {_keep ?? String()}
-    set {_keep = newValue}
-  }
-  /// Returns true if `keep` has been explicitly set.
-  package var hasKeep: Bool {self._keep != nil}
-  /// Clears the value of `keep`. Subsequent reads from it will return its default value.
-  package mutating func clearKeep() {self._keep = nil}
-
-  package var stack: String {
-    get {_stack ?? String()}
-    set {_stack = newValue}
-  }
-  /// Returns true if `stack` has been explicitly set.
-  package var hasStack: Bool {self._stack != nil}
-  /// Clears the value of `stack`. Subsequent reads from it will return its default value.
-  package mutating func clearStack() {self._stack = nil}
-
-  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_maxFreeze = newValue}
-  }
-  /// Returns true if `maxFreeze` has been explicitly set.
-  package var hasMaxFreeze: Bool {self._maxFreeze != nil}
-  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
-  package mutating func clearMaxFreeze() {self._maxFreeze = nil}
+  /// Returns true if `allReadAt` has been explicitly set.
+  package var hasAllReadAt: Bool {self._allReadAt != nil}
+  /// Clears the value of `allReadAt`. Subsequent reads from it will return its default value.
+  package mutating func clearAllReadAt() {self._allReadAt = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _access: Warren_V1_BackupAccess? = nil
-  fileprivate var _schedule: String? = nil
-  fileprivate var _timeZone: String? = nil
-  fileprivate var _keep: String? = nil
-  fileprivate var _stack: String? = nil
-  fileprivate var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _partReadAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _allReadAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_BackupDamage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var foundAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_foundAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_foundAt = newValue}
+  }
+  /// Returns true if `foundAt` has been explicitly set.
+  package var hasFoundAt: Bool {self._foundAt != nil}
+  /// Clears the value of `foundAt`. Subsequent reads from it will return its default value.
+  package mutating func clearFoundAt() {self._foundAt = nil}
+
+  package var text: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _foundAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+package nonisolated struct Warren_V1_PutBackupDestinationRequest: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
+
+  /// it must exist, and keeps what is absent here
+  package var update: Bool {
+    get {_storage._update}
+    set {_uniqueStorage()._update = newValue}
+  }
+
+  /// an update keeps the fields that are empty, and the repository
+  package var access: Warren_V1_BackupAccess {
+    get {_storage._access ?? Warren_V1_BackupAccess()}
+    set {_uniqueStorage()._access = newValue}
+  }
+  /// Returns true if `access` has been explicitly set.
+  package var hasAccess: Bool {_storage._access != nil}
+  /// Clears the value of `access`. Subsequent reads from it will return its default value.
+  package mutating func clearAccess() {_uniqueStorage()._access = nil}
+
+  package var schedule: String {
+    get {_storage._schedule ?? String()}
+    set {_uniqueStorage()._schedule = newValue}
+  }
+  /// Returns true if `schedule` has been explicitly set.
+  package var hasSchedule: Bool {_storage._schedule != nil}
+  /// Clears the value of `schedule`. Subsequent reads from it will return its default value.
+  package mutating func clearSchedule() {_uniqueStorage()._schedule = nil}
+
+  package var timeZone: String {
+    get {_storage._timeZone ?? String()}
+    set {_uniqueStorage()._timeZone = newValue}
+  }
+  /// Returns true if `timeZone` has been explicitly set.
+  package var hasTimeZone: Bool {_storage._timeZone != nil}
+  /// Clears the value of `timeZone`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeZone() {_uniqueStorage()._timeZone = nil}
+
+  package var keep: String {
+    get {_storage._keep ?? String()}
+    set {_uniqueStorage()._keep = newValue}
+  }
+  /// Returns true if `keep` has been explicitly set.
+  package var hasKeep: Bool {_storage._keep != nil}
+  /// Clears the value of `keep`. Subsequent reads from it will return its default value.
+  package mutating func clearKeep() {_uniqueStorage()._keep = nil}
+
+  package var stack: String {
+    get {_storage._stack ?? String()}
+    set {_uniqueStorage()._stack = newValue}
+  }
+  /// Returns true if `stack` has been explicitly set.
+  package var hasStack: Bool {_storage._stack != nil}
+  /// Clears the value of `stack`. Subsequent reads from it will return its default value.
+  package mutating func clearStack() {_uniqueStorage()._stack = nil}
+
+  package var maxFreeze: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._maxFreeze ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._maxFreeze = newValue}
+  }
+  /// Returns true if `maxFreeze` has been explicitly set.
+  package var hasMaxFreeze: Bool {_storage._maxFreeze != nil}
+  /// Clears the value of `maxFreeze`. Subsequent reads from it will return its default value.
+  package mutating func clearMaxFreeze() {_uniqueStorage()._maxFreeze = nil}
+
+  package var verifyEvery: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._verifyEvery ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._verifyEvery = newValue}
+  }
+  /// Returns true if `verifyEvery` has been explicitly set.
+  package var hasVerifyEvery: Bool {_storage._verifyEvery != nil}
+  /// Clears the value of `verifyEvery`. Subsequent reads from it will return its default value.
+  package mutating func clearVerifyEvery() {_uniqueStorage()._verifyEvery = nil}
+
+  package var drillSchedule: String {
+    get {_storage._drillSchedule ?? String()}
+    set {_uniqueStorage()._drillSchedule = newValue}
+  }
+  /// Returns true if `drillSchedule` has been explicitly set.
+  package var hasDrillSchedule: Bool {_storage._drillSchedule != nil}
+  /// Clears the value of `drillSchedule`. Subsequent reads from it will return its default value.
+  package mutating func clearDrillSchedule() {_uniqueStorage()._drillSchedule = nil}
+
+  package var bandwidth: Int64 {
+    get {_storage._bandwidth ?? 0}
+    set {_uniqueStorage()._bandwidth = newValue}
+  }
+  /// Returns true if `bandwidth` has been explicitly set.
+  package var hasBandwidth: Bool {_storage._bandwidth != nil}
+  /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
+  package mutating func clearBandwidth() {_uniqueStorage()._bandwidth = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_PutBackupDestinationResponse: Sendable {
@@ -410,6 +550,18 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
 
   package var entries: [Warren_V1_BackupStatus.Entry] = []
 
+  package var check: Warren_V1_BackupRecord {
+    get {_check ?? Warren_V1_BackupRecord()}
+    set {_check = newValue}
+  }
+  /// Returns true if `check` has been explicitly set.
+  package var hasCheck: Bool {self._check != nil}
+  /// Clears the value of `check`. Subsequent reads from it will return its default value.
+  package mutating func clearCheck() {self._check = nil}
+
+  /// one for each stack
+  package var drills: [Warren_V1_BackupStatus.Entry] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Entry: Sendable {
@@ -438,6 +590,8 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
     /// Clears the value of `record`. Subsequent reads from it will return its default value.
     package mutating func clearRecord() {self._record = nil}
 
+    package var stack: String = String()
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -449,6 +603,7 @@ package nonisolated struct Warren_V1_BackupStatus: Sendable {
 
   fileprivate var _destination: Warren_V1_BackupDestination? = nil
   fileprivate var _nextRunAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _check: Warren_V1_BackupRecord? = nil
 }
 
 /// An empty field selects all.
@@ -488,7 +643,7 @@ package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
   /// Clears the value of `time`. Subsequent reads from it will return its default value.
   package mutating func clearTime() {self._time = nil}
 
-  /// copy, live, dump or state
+  /// copy, live, dump, state or image
   package var kind: String = String()
 
   package var clusterID: String = String()
@@ -499,6 +654,12 @@ package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
 
   package var incomplete: Bool = false
 
+  /// by restic's repair, tag, rewrite or copy
+  package var rewritten: Bool = false
+
+  /// made by a node whose data had been replaced
+  package var superseded: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -506,36 +667,61 @@ package nonisolated struct Warren_V1_BackupSnapshot: Sendable {
   fileprivate var _time: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-package nonisolated struct Warren_V1_BackupProgress: Sendable {
+package nonisolated struct Warren_V1_BackupProgress: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var destination: String = String()
+  package var destination: String {
+    get {_storage._destination}
+    set {_uniqueStorage()._destination = newValue}
+  }
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var step: String = String()
+  package var step: String {
+    get {_storage._step}
+    set {_uniqueStorage()._step = newValue}
+  }
 
-  package var doneBytes: Int64 = 0
+  package var doneBytes: Int64 {
+    get {_storage._doneBytes}
+    set {_uniqueStorage()._doneBytes = newValue}
+  }
 
-  package var totalBytes: Int64 = 0
+  package var totalBytes: Int64 {
+    get {_storage._totalBytes}
+    set {_uniqueStorage()._totalBytes = newValue}
+  }
 
   /// in the last message about this name
   package var result: Warren_V1_BackupRecord {
-    get {_result ?? Warren_V1_BackupRecord()}
-    set {_result = newValue}
+    get {_storage._result ?? Warren_V1_BackupRecord()}
+    set {_uniqueStorage()._result = newValue}
   }
   /// Returns true if `result` has been explicitly set.
-  package var hasResult: Bool {self._result != nil}
+  package var hasResult: Bool {_storage._result != nil}
   /// Clears the value of `result`. Subsequent reads from it will return its default value.
-  package mutating func clearResult() {self._result = nil}
+  package mutating func clearResult() {_uniqueStorage()._result = nil}
+
+  /// a repair has removed it
+  package var lost: Warren_V1_BackupSnapshot {
+    get {_storage._lost ?? Warren_V1_BackupSnapshot()}
+    set {_uniqueStorage()._lost = newValue}
+  }
+  /// Returns true if `lost` has been explicitly set.
+  package var hasLost: Bool {_storage._lost != nil}
+  /// Clears the value of `lost`. Subsequent reads from it will return its default value.
+  package mutating func clearLost() {_uniqueStorage()._lost = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _result: Warren_V1_BackupRecord? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Warren_V1_CheckBackupsRequest: Sendable {
@@ -553,13 +739,40 @@ package nonisolated struct Warren_V1_CheckBackupsRequest: Sendable {
   package init() {}
 }
 
+package nonisolated struct Warren_V1_RepairBackupsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_PruneBackupsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty = all
+  package var destination: String = String()
+
+  package var dryRun: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupDestination"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}repository\0\u{1}schedule\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0\u{3}sealed_credentials\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}repository\0\u{1}schedule\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0\u{3}sealed_credentials\0\u{3}verify_every\0\u{3}drill_schedule\0\u{1}bandwidth\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -571,6 +784,9 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
     var _stack: String = String()
     var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
     var _sealedCredentials: Data = Data()
+    var _verifyEvery: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _drillSchedule: String = String()
+    var _bandwidth: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -590,6 +806,9 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
       _stack = source._stack
       _maxFreeze = source._maxFreeze
       _sealedCredentials = source._sealedCredentials
+      _verifyEvery = source._verifyEvery
+      _drillSchedule = source._drillSchedule
+      _bandwidth = source._bandwidth
     }
   }
 
@@ -617,6 +836,9 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._maxFreeze) }()
         case 9: try { try decoder.decodeSingularBytesField(value: &_storage._sealedCredentials) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._verifyEvery) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._drillSchedule) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._bandwidth) }()
         default: break
         }
       }
@@ -656,6 +878,15 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
       if !_storage._sealedCredentials.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._sealedCredentials, fieldNumber: 9)
       }
+      try { if let v = _storage._verifyEvery {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if !_storage._drillSchedule.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._drillSchedule, fieldNumber: 11)
+      }
+      if _storage._bandwidth != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._bandwidth, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -674,6 +905,9 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
         if _storage._stack != rhs_storage._stack {return false}
         if _storage._maxFreeze != rhs_storage._maxFreeze {return false}
         if _storage._sealedCredentials != rhs_storage._sealedCredentials {return false}
+        if _storage._verifyEvery != rhs_storage._verifyEvery {return false}
+        if _storage._drillSchedule != rhs_storage._drillSchedule {return false}
+        if _storage._bandwidth != rhs_storage._bandwidth {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -685,7 +919,7 @@ nonisolated extension Warren_V1_BackupDestination: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_BackupAccess: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupAccess"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}password\0\u{1}environment\0\u{3}ssh_key\0\u{3}known_hosts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}password\0\u{1}environment\0\u{3}ssh_key\0\u{3}known_hosts\0\u{3}ca_certificates\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -698,6 +932,7 @@ nonisolated extension Warren_V1_BackupAccess: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.environment) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.sshKey) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.knownHosts) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.caCertificates) }()
       default: break
       }
     }
@@ -719,6 +954,9 @@ nonisolated extension Warren_V1_BackupAccess: SwiftProtobuf.Message, SwiftProtob
     if !self.knownHosts.isEmpty {
       try visitor.visitSingularStringField(value: self.knownHosts, fieldNumber: 5)
     }
+    if !self.caCertificates.isEmpty {
+      try visitor.visitSingularStringField(value: self.caCertificates, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -728,6 +966,7 @@ nonisolated extension Warren_V1_BackupAccess: SwiftProtobuf.Message, SwiftProtob
     if lhs.environment != rhs.environment {return false}
     if lhs.sshKey != rhs.sshKey {return false}
     if lhs.knownHosts != rhs.knownHosts {return false}
+    if lhs.caCertificates != rhs.caCertificates {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -774,7 +1013,7 @@ nonisolated extension Warren_V1_BackupCredentials: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}meta\0\u{3}destination_id\0\u{1}subject\0\u{3}attempted_at\0\u{1}running\0\u{1}error\0\u{1}incomplete\0\u{1}failures\0\u{3}succeeded_at\0\u{3}snapshot_id\0\u{3}size_bytes\0\u{3}frozen_for\0\u{3}shares_disk\0\u{1}progress\0\u{1}damage\0")
 
   fileprivate class _StorageClass {
     var _meta: Warren_V1_Meta? = nil
@@ -789,6 +1028,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
     var _snapshotID: String = String()
     var _sizeBytes: Int64 = 0
     var _frozenFor: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _sharesDisk: Bool = false
+    var _progress: Warren_V1_CheckProgress? = nil
+    var _damage: Warren_V1_BackupDamage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -811,6 +1053,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       _snapshotID = source._snapshotID
       _sizeBytes = source._sizeBytes
       _frozenFor = source._frozenFor
+      _sharesDisk = source._sharesDisk
+      _progress = source._progress
+      _damage = source._damage
     }
   }
 
@@ -841,6 +1086,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._snapshotID) }()
         case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._sizeBytes) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._frozenFor) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._sharesDisk) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._damage) }()
         default: break
         }
       }
@@ -889,6 +1137,15 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._frozenFor {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      if _storage._sharesDisk != false {
+        try visitor.visitSingularBoolField(value: _storage._sharesDisk, fieldNumber: 13)
+      }
+      try { if let v = _storage._progress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+      try { if let v = _storage._damage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -910,6 +1167,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
         if _storage._snapshotID != rhs_storage._snapshotID {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._frozenFor != rhs_storage._frozenFor {return false}
+        if _storage._sharesDisk != rhs_storage._sharesDisk {return false}
+        if _storage._progress != rhs_storage._progress {return false}
+        if _storage._damage != rhs_storage._damage {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -919,9 +1179,9 @@ nonisolated extension Warren_V1_BackupRecord: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
-nonisolated extension Warren_V1_PutBackupDestinationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".PutBackupDestinationRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}request_id\0\u{1}update\0\u{1}access\0\u{1}schedule\0\u{3}time_zone\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0")
+nonisolated extension Warren_V1_CheckProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CheckProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{3}parts_read\0\u{3}part_read_at\0\u{3}all_read_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -929,15 +1189,10 @@ nonisolated extension Warren_V1_PutBackupDestinationRequest: SwiftProtobuf.Messa
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.update) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._access) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self._schedule) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self._timeZone) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self._keep) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self._stack) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._maxFreeze) }()
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.parts) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.partsRead) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._partReadAt) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._allReadAt) }()
       default: break
       }
     }
@@ -948,46 +1203,212 @@ nonisolated extension Warren_V1_PutBackupDestinationRequest: SwiftProtobuf.Messa
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    if self.parts != 0 {
+      try visitor.visitSingularUInt32Field(value: self.parts, fieldNumber: 1)
     }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 2)
+    if self.partsRead != 0 {
+      try visitor.visitSingularUInt32Field(value: self.partsRead, fieldNumber: 2)
     }
-    if self.update != false {
-      try visitor.visitSingularBoolField(value: self.update, fieldNumber: 3)
-    }
-    try { if let v = self._access {
+    try { if let v = self._partReadAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._allReadAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._schedule {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._timeZone {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._keep {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._stack {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
-    } }()
-    try { if let v = self._maxFreeze {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
+  package static func ==(lhs: Warren_V1_CheckProgress, rhs: Warren_V1_CheckProgress) -> Bool {
+    if lhs.parts != rhs.parts {return false}
+    if lhs.partsRead != rhs.partsRead {return false}
+    if lhs._partReadAt != rhs._partReadAt {return false}
+    if lhs._allReadAt != rhs._allReadAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_BackupDamage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupDamage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}found_at\0\u{1}text\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._foundAt) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._foundAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_BackupDamage, rhs: Warren_V1_BackupDamage) -> Bool {
+    if lhs._foundAt != rhs._foundAt {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PutBackupDestinationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PutBackupDestinationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}request_id\0\u{1}update\0\u{1}access\0\u{1}schedule\0\u{3}time_zone\0\u{1}keep\0\u{1}stack\0\u{3}max_freeze\0\u{3}verify_every\0\u{3}drill_schedule\0\u{1}bandwidth\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _requestID: String = String()
+    var _update: Bool = false
+    var _access: Warren_V1_BackupAccess? = nil
+    var _schedule: String? = nil
+    var _timeZone: String? = nil
+    var _keep: String? = nil
+    var _stack: String? = nil
+    var _maxFreeze: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _verifyEvery: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _drillSchedule: String? = nil
+    var _bandwidth: Int64? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _requestID = source._requestID
+      _update = source._update
+      _access = source._access
+      _schedule = source._schedule
+      _timeZone = source._timeZone
+      _keep = source._keep
+      _stack = source._stack
+      _maxFreeze = source._maxFreeze
+      _verifyEvery = source._verifyEvery
+      _drillSchedule = source._drillSchedule
+      _bandwidth = source._bandwidth
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._update) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._access) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._schedule) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._timeZone) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._keep) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._stack) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._maxFreeze) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._verifyEvery) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._drillSchedule) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._bandwidth) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 2)
+      }
+      if _storage._update != false {
+        try visitor.visitSingularBoolField(value: _storage._update, fieldNumber: 3)
+      }
+      try { if let v = _storage._access {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._schedule {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._timeZone {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._keep {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._stack {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._maxFreeze {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      try { if let v = _storage._verifyEvery {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._drillSchedule {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 11)
+      } }()
+      try { if let v = _storage._bandwidth {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
   package static func ==(lhs: Warren_V1_PutBackupDestinationRequest, rhs: Warren_V1_PutBackupDestinationRequest) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs.update != rhs.update {return false}
-    if lhs._access != rhs._access {return false}
-    if lhs._schedule != rhs._schedule {return false}
-    if lhs._timeZone != rhs._timeZone {return false}
-    if lhs._keep != rhs._keep {return false}
-    if lhs._stack != rhs._stack {return false}
-    if lhs._maxFreeze != rhs._maxFreeze {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._update != rhs_storage._update {return false}
+        if _storage._access != rhs_storage._access {return false}
+        if _storage._schedule != rhs_storage._schedule {return false}
+        if _storage._timeZone != rhs_storage._timeZone {return false}
+        if _storage._keep != rhs_storage._keep {return false}
+        if _storage._stack != rhs_storage._stack {return false}
+        if _storage._maxFreeze != rhs_storage._maxFreeze {return false}
+        if _storage._verifyEvery != rhs_storage._verifyEvery {return false}
+        if _storage._drillSchedule != rhs_storage._drillSchedule {return false}
+        if _storage._bandwidth != rhs_storage._bandwidth {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1142,7 +1563,7 @@ nonisolated extension Warren_V1_ListBackupsResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}next_run_at\0\u{1}entries\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}next_run_at\0\u{1}entries\0\u{1}check\0\u{1}drills\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1153,6 +1574,8 @@ nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularMessageField(value: &self._destination) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._nextRunAt) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._check) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.drills) }()
       default: break
       }
     }
@@ -1172,6 +1595,12 @@ nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtob
     if !self.entries.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 3)
     }
+    try { if let v = self._check {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.drills.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.drills, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1179,6 +1608,8 @@ nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtob
     if lhs._destination != rhs._destination {return false}
     if lhs._nextRunAt != rhs._nextRunAt {return false}
     if lhs.entries != rhs.entries {return false}
+    if lhs._check != rhs._check {return false}
+    if lhs.drills != rhs.drills {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1186,7 +1617,7 @@ nonisolated extension Warren_V1_BackupStatus: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Warren_V1_BackupStatus.protoMessageName + ".Entry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}method\0\u{1}state\0\u{1}reason\0\u{1}record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}node_id\0\u{1}method\0\u{1}state\0\u{1}reason\0\u{1}record\0\u{1}stack\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1200,6 +1631,7 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
       case 4: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       default: break
       }
     }
@@ -1228,6 +1660,9 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
     try { if let v = self._record {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1238,6 +1673,7 @@ nonisolated extension Warren_V1_BackupStatus.Entry: SwiftProtobuf.Message, Swift
     if lhs.state != rhs.state {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs._record != rhs._record {return false}
+    if lhs.stack != rhs.stack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1285,7 +1721,7 @@ nonisolated extension Warren_V1_BackupSelection: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}destination\0\u{1}name\0\u{1}time\0\u{1}kind\0\u{3}cluster_id\0\u{1}stack\0\u{3}node_id\0\u{1}incomplete\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}destination\0\u{1}name\0\u{1}time\0\u{1}kind\0\u{3}cluster_id\0\u{1}stack\0\u{3}node_id\0\u{1}incomplete\0\u{1}rewritten\0\u{1}superseded\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1302,6 +1738,8 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
       case 7: try { try decoder.decodeSingularStringField(value: &self.stack) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.incomplete) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.rewritten) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.superseded) }()
       default: break
       }
     }
@@ -1339,6 +1777,12 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
     if self.incomplete != false {
       try visitor.visitSingularBoolField(value: self.incomplete, fieldNumber: 9)
     }
+    if self.rewritten != false {
+      try visitor.visitSingularBoolField(value: self.rewritten, fieldNumber: 10)
+    }
+    if self.superseded != false {
+      try visitor.visitSingularBoolField(value: self.superseded, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1352,6 +1796,8 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
     if lhs.stack != rhs.stack {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.incomplete != rhs.incomplete {return false}
+    if lhs.rewritten != rhs.rewritten {return false}
+    if lhs.superseded != rhs.superseded {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1359,58 +1805,111 @@ nonisolated extension Warren_V1_BackupSnapshot: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_BackupProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}name\0\u{1}step\0\u{3}done_bytes\0\u{3}total_bytes\0\u{1}result\0\u{1}lost\0")
+
+  fileprivate class _StorageClass {
+    var _destination: String = String()
+    var _name: String = String()
+    var _step: String = String()
+    var _doneBytes: Int64 = 0
+    var _totalBytes: Int64 = 0
+    var _result: Warren_V1_BackupRecord? = nil
+    var _lost: Warren_V1_BackupSnapshot? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _destination = source._destination
+      _name = source._name
+      _step = source._step
+      _doneBytes = source._doneBytes
+      _totalBytes = source._totalBytes
+      _result = source._result
+      _lost = source._lost
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.step) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.doneBytes) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self.totalBytes) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._result) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._destination) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._step) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._doneBytes) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._totalBytes) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._result) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._lost) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.destination.isEmpty {
-      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._destination.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._destination, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._step.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._step, fieldNumber: 3)
+      }
+      if _storage._doneBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._doneBytes, fieldNumber: 4)
+      }
+      if _storage._totalBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._totalBytes, fieldNumber: 5)
+      }
+      try { if let v = _storage._result {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._lost {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
     }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
-    }
-    if !self.step.isEmpty {
-      try visitor.visitSingularStringField(value: self.step, fieldNumber: 3)
-    }
-    if self.doneBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.doneBytes, fieldNumber: 4)
-    }
-    if self.totalBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.totalBytes, fieldNumber: 5)
-    }
-    try { if let v = self._result {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_BackupProgress, rhs: Warren_V1_BackupProgress) -> Bool {
-    if lhs.destination != rhs.destination {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.step != rhs.step {return false}
-    if lhs.doneBytes != rhs.doneBytes {return false}
-    if lhs.totalBytes != rhs.totalBytes {return false}
-    if lhs._result != rhs._result {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._destination != rhs_storage._destination {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._doneBytes != rhs_storage._doneBytes {return false}
+        if _storage._totalBytes != rhs_storage._totalBytes {return false}
+        if _storage._result != rhs_storage._result {return false}
+        if _storage._lost != rhs_storage._lost {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1446,6 +1945,71 @@ nonisolated extension Warren_V1_CheckBackupsRequest: SwiftProtobuf.Message, Swif
   package static func ==(lhs: Warren_V1_CheckBackupsRequest, rhs: Warren_V1_CheckBackupsRequest) -> Bool {
     if lhs.destination != rhs.destination {return false}
     if lhs.readData != rhs.readData {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_RepairBackupsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RepairBackupsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_RepairBackupsRequest, rhs: Warren_V1_RepairBackupsRequest) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PruneBackupsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PruneBackupsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}dry_run\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PruneBackupsRequest, rhs: Warren_V1_PruneBackupsRequest) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

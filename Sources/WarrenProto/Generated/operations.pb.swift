@@ -43,6 +43,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
   case importVolume // = 8
   case deleteVolume // = 9
   case undeleteVolume // = 10
+  case drill // = 11
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -62,6 +63,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case 8: self = .importVolume
     case 9: self = .deleteVolume
     case 10: self = .undeleteVolume
+    case 11: self = .drill
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -79,6 +81,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     case .importVolume: return 8
     case .deleteVolume: return 9
     case .undeleteVolume: return 10
+    case .drill: return 11
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -96,6 +99,7 @@ package nonisolated enum Warren_V1_OperationKind: SwiftProtobuf.Enum, Swift.Case
     .importVolume,
     .deleteVolume,
     .undeleteVolume,
+    .drill,
   ]
 
 }
@@ -395,6 +399,16 @@ package nonisolated struct Warren_V1_Operation: @unchecked Sendable {
   /// Clears the value of `undelete`. Subsequent reads from it will return its default value.
   package mutating func clearUndelete() {_uniqueStorage()._undelete = nil}
 
+  /// Of drills.
+  package var drill: Warren_V1_Drill {
+    get {_storage._drill ?? Warren_V1_Drill()}
+    set {_uniqueStorage()._drill = newValue}
+  }
+  /// Returns true if `drill` has been explicitly set.
+  package var hasDrill: Bool {_storage._drill != nil}
+  /// Clears the value of `drill`. Subsequent reads from it will return its default value.
+  package mutating func clearDrill() {_uniqueStorage()._drill = nil}
+
   /// being written
   package var copies: [Warren_V1_DataLocation] {
     get {_storage._copies}
@@ -493,6 +507,39 @@ package nonisolated struct Warren_V1_Undelete: Sendable {
   fileprivate var _trashed: Warren_V1_Volume? = nil
 }
 
+package nonisolated struct Warren_V1_Drill: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destination: String = String()
+
+  package var restoreTime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_restoreTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_restoreTime = newValue}
+  }
+  /// Returns true if `restoreTime` has been explicitly set.
+  package var hasRestoreTime: Bool {self._restoreTime != nil}
+  /// Clears the value of `restoreTime`. Subsequent reads from it will return its default value.
+  package mutating func clearRestoreTime() {self._restoreTime = nil}
+
+  package var startTime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_startTime = newValue}
+  }
+  /// Returns true if `startTime` has been explicitly set.
+  package var hasStartTime: Bool {self._startTime != nil}
+  /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
+  package mutating func clearStartTime() {self._startTime = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _restoreTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
 package nonisolated struct Warren_V1_Restore: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -526,6 +573,9 @@ package nonisolated struct Warren_V1_Restore: Sendable {
 
   /// from a dry run; the restore fails if it would do anything else
   package var choices: Dictionary<String,String> = [:]
+
+  /// needs feature level 11
+  package var acceptRewritten: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -742,6 +792,36 @@ package nonisolated struct Warren_V1_StartRestoreResponse: Sendable {
   fileprivate var _operation: Warren_V1_Operation? = nil
 }
 
+package nonisolated struct Warren_V1_StartDrillsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty = all that have a backup
+  package var stack: String = String()
+
+  /// empty = the one with the stack's newest backup
+  package var destination: String = String()
+
+  package var requestID: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_StartDrillsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var operations: [Warren_V1_Operation] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Warren_V1_StartDrainRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -898,7 +978,7 @@ package nonisolated struct Warren_V1_CancelOperationResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_OperationKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0\u{1}OPERATION_KIND_IMPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_VOLUME\0\u{1}OPERATION_KIND_UNDELETE_VOLUME\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OPERATION_KIND_UNSPECIFIED\0\u{1}OPERATION_KIND_MOVE_VOLUME\0\u{1}OPERATION_KIND_DRAIN_NODE\0\u{1}OPERATION_KIND_EXPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_STACK\0\u{1}OPERATION_KIND_PRUNE_STACK\0\u{1}OPERATION_KIND_RESTORE_BACKUP\0\u{1}OPERATION_KIND_FAIL_OVER\0\u{1}OPERATION_KIND_IMPORT_VOLUME\0\u{1}OPERATION_KIND_DELETE_VOLUME\0\u{1}OPERATION_KIND_UNDELETE_VOLUME\0\u{1}OPERATION_KIND_DRILL\0")
 }
 
 nonisolated extension Warren_V1_OperationState: SwiftProtobuf._ProtoNameProviding {
@@ -915,7 +995,7 @@ nonisolated extension Warren_V1_RestoreScope: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Operation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{1}undelete\0\u{2}g\u{1}failover\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}kind\0\u{1}subject\0\u{1}state\0\u{1}step\0\u{1}findings\0\u{3}error_code\0\u{1}error\0\u{3}requested_node_id\0\u{3}target_node_id\0\u{1}volumes\0\u{1}attempts\0\u{3}drain_grace\0\u{3}service_ids\0\u{1}pruned\0\u{3}deletes_volumes\0\u{1}copies\0\u{1}garbage\0\u{1}progress\0\u{3}done_bytes\0\u{3}total_bytes\0\u{3}skips_trash\0\u{1}restore\0\u{3}staged_paths\0\u{3}switched_paths\0\u{1}undelete\0\u{1}drill\0\u{2}f\u{1}failover\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -941,6 +1021,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
     var _switchedPaths: [Warren_V1_DataLocation] = []
     var _failover: Warren_V1_Failover? = nil
     var _undelete: Warren_V1_Undelete? = nil
+    var _drill: Warren_V1_Drill? = nil
     var _copies: [Warren_V1_DataLocation] = []
     var _garbage: [Warren_V1_DataLocation] = []
     var _progress: String = String()
@@ -979,6 +1060,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       _switchedPaths = source._switchedPaths
       _failover = source._failover
       _undelete = source._undelete
+      _drill = source._drill
       _copies = source._copies
       _garbage = source._garbage
       _progress = source._progress
@@ -1029,6 +1111,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._stagedPaths) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._switchedPaths) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._undelete) }()
+        case 28: try { try decoder.decodeSingularMessageField(value: &_storage._drill) }()
         case 130: try { try decoder.decodeSingularMessageField(value: &_storage._failover) }()
         default: break
         }
@@ -1123,6 +1206,9 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._undelete {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
       } }()
+      try { if let v = _storage._drill {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
+      } }()
       try { if let v = _storage._failover {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       } }()
@@ -1158,6 +1244,7 @@ nonisolated extension Warren_V1_Operation: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._switchedPaths != rhs_storage._switchedPaths {return false}
         if _storage._failover != rhs_storage._failover {return false}
         if _storage._undelete != rhs_storage._undelete {return false}
+        if _storage._drill != rhs_storage._drill {return false}
         if _storage._copies != rhs_storage._copies {return false}
         if _storage._garbage != rhs_storage._garbage {return false}
         if _storage._progress != rhs_storage._progress {return false}
@@ -1280,9 +1367,53 @@ nonisolated extension Warren_V1_Undelete: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
+nonisolated extension Warren_V1_Drill: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Drill"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{3}restore_time\0\u{3}start_time\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._restoreTime) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 1)
+    }
+    try { if let v = self._restoreTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._startTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_Drill, rhs: Warren_V1_Drill) -> Bool {
+    if lhs.destination != rhs.destination {return false}
+    if lhs._restoreTime != rhs._restoreTime {return false}
+    if lhs._startTime != rhs._startTime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Restore"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}name\0\u{1}destination\0\u{1}at\0\u{3}new_name\0\u{3}node_id\0\u{1}alone\0\u{1}choices\0\u{3}accept_rewritten\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1298,6 +1429,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
       case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.alone) }()
       case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.choices) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.acceptRewritten) }()
       default: break
       }
     }
@@ -1332,6 +1464,9 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.choices.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.choices, fieldNumber: 8)
     }
+    if self.acceptRewritten != false {
+      try visitor.visitSingularBoolField(value: self.acceptRewritten, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1344,6 +1479,7 @@ nonisolated extension Warren_V1_Restore: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.alone != rhs.alone {return false}
     if lhs.choices != rhs.choices {return false}
+    if lhs.acceptRewritten != rhs.acceptRewritten {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1678,6 +1814,76 @@ nonisolated extension Warren_V1_StartRestoreResponse: SwiftProtobuf.Message, Swi
     if lhs._operation != rhs._operation {return false}
     if lhs.findings != rhs.findings {return false}
     if lhs.choices != rhs.choices {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartDrillsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartDrillsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}destination\0\u{3}request_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.stack) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.destination) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.stack.isEmpty {
+      try visitor.visitSingularStringField(value: self.stack, fieldNumber: 1)
+    }
+    if !self.destination.isEmpty {
+      try visitor.visitSingularStringField(value: self.destination, fieldNumber: 2)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartDrillsRequest, rhs: Warren_V1_StartDrillsRequest) -> Bool {
+    if lhs.stack != rhs.stack {return false}
+    if lhs.destination != rhs.destination {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_StartDrillsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartDrillsResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}operations\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.operations) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.operations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.operations, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_StartDrillsResponse, rhs: Warren_V1_StartDrillsResponse) -> Bool {
+    if lhs.operations != rhs.operations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1580,6 +1580,9 @@ package nonisolated struct Warren_V1_BackupPolicy: Sendable {
 
   package var command: [String] = []
 
+  /// run by a drill; needs feature level 11
+  package var verify: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3513,7 +3516,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}method\0\u{1}command\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}method\0\u{1}command\0\u{1}verify\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3523,6 +3526,7 @@ nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularEnumField(value: &self.method) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.command) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.verify) }()
       default: break
       }
     }
@@ -3535,12 +3539,16 @@ nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtob
     if !self.command.isEmpty {
       try visitor.visitRepeatedStringField(value: self.command, fieldNumber: 2)
     }
+    if !self.verify.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.verify, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_BackupPolicy, rhs: Warren_V1_BackupPolicy) -> Bool {
     if lhs.method != rhs.method {return false}
     if lhs.command != rhs.command {return false}
+    if lhs.verify != rhs.verify {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

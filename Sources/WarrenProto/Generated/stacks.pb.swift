@@ -10,6 +10,11 @@
 
 /// Deploys, stacks and one-off runs.
 
+#if canImport(FoundationEssentials)
+package import FoundationEssentials
+#else
+package import Foundation
+#endif
 package import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -115,11 +120,78 @@ package nonisolated struct Warren_V1_Stack: Sendable {
   /// former members that its file has since called external
   package var disowned: [Warren_V1_ObjectName] = []
 
+  /// ProjectFiles; never in answers
+  package var sealedFiles: Data = Data()
+
+  /// the deploy that they are from
+  package var filesDeploy: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _meta: Warren_V1_Meta? = nil
+}
+
+/// The files that a deploy was read from.
+package nonisolated struct Warren_V1_ProjectFiles: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var files: [Warren_V1_ProjectFiles.File] = []
+
+  /// their paths, in the order in which they are merged
+  package var composeFiles: [String] = []
+
+  /// the paths of those that exceed the size limit
+  package var omitted: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct File: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    /// below the project's directory, or else absolute
+    package var path: String = String()
+
+    package var data: Data = Data()
+
+    package var mode: UInt32 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
+package nonisolated struct Warren_V1_GetStackFilesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var files: Warren_V1_ProjectFiles {
+    get {_files ?? Warren_V1_ProjectFiles()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
+  package var deploy: UInt64 = 0
+
+  package var currentDeploy: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _files: Warren_V1_ProjectFiles? = nil
 }
 
 /// What a stack consisted of after one deploy.
@@ -333,11 +405,22 @@ package nonisolated struct Warren_V1_DeployIntent: Sendable {
   /// the client builds the missing images, or would without dry_run
   package var builds: Bool = false
 
+  /// kept for GetStackFiles
+  package var files: Warren_V1_ProjectFiles {
+    get {_files ?? Warren_V1_ProjectFiles()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _scope: Warren_V1_DeployScope? = nil
+  fileprivate var _files: Warren_V1_ProjectFiles? = nil
 }
 
 /// The part of a stack that is deployed, and how.
@@ -907,7 +990,7 @@ nonisolated extension Warren_V1_ServiceEffect: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Stack"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}meta\0\u{1}members\0\u{1}borrowed\0\u{1}deploys\0\u{1}deleting\0\u{3}pruned_images\0\u{3}failed_deploys\0\u{1}disowned\0\u{3}sealed_files\0\u{3}files_deploy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -924,6 +1007,8 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 7: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.prunedImages) }()
       case 8: try { try decoder.decodeRepeatedUInt64Field(value: &self.failedDeploys) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.disowned) }()
+      case 10: try { try decoder.decodeSingularBytesField(value: &self.sealedFiles) }()
+      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.filesDeploy) }()
       default: break
       }
     }
@@ -961,6 +1046,12 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.disowned.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.disowned, fieldNumber: 9)
     }
+    if !self.sealedFiles.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sealedFiles, fieldNumber: 10)
+    }
+    if self.filesDeploy != 0 {
+      try visitor.visitSingularUInt64Field(value: self.filesDeploy, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -974,6 +1065,132 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.prunedImages != rhs.prunedImages {return false}
     if lhs.failedDeploys != rhs.failedDeploys {return false}
     if lhs.disowned != rhs.disowned {return false}
+    if lhs.sealedFiles != rhs.sealedFiles {return false}
+    if lhs.filesDeploy != rhs.filesDeploy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ProjectFiles"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}compose_files\0\u{1}omitted\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.composeFiles) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.omitted) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 1)
+    }
+    if !self.composeFiles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.composeFiles, fieldNumber: 2)
+    }
+    if !self.omitted.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.omitted, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ProjectFiles, rhs: Warren_V1_ProjectFiles) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.composeFiles != rhs.composeFiles {return false}
+    if lhs.omitted != rhs.omitted {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_ProjectFiles.File: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Warren_V1_ProjectFiles.protoMessageName + ".File"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}data\0\u{1}mode\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.mode) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 2)
+    }
+    if self.mode != 0 {
+      try visitor.visitSingularUInt32Field(value: self.mode, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_ProjectFiles.File, rhs: Warren_V1_ProjectFiles.File) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.mode != rhs.mode {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_GetStackFilesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GetStackFilesResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}deploy\0\u{3}current_deploy\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.deploy) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.currentDeploy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.deploy != 0 {
+      try visitor.visitSingularUInt64Field(value: self.deploy, fieldNumber: 2)
+    }
+    if self.currentDeploy != 0 {
+      try visitor.visitSingularUInt64Field(value: self.currentDeploy, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_GetStackFilesResponse, rhs: Warren_V1_GetStackFilesResponse) -> Bool {
+    if lhs._files != rhs._files {return false}
+    if lhs.deploy != rhs.deploy {return false}
+    if lhs.currentDeploy != rhs.currentDeploy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1289,7 +1506,7 @@ nonisolated extension Warren_V1_ApplyServicesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeployIntent"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}services\0\u{1}scope\0\u{3}pull_missing\0\u{3}start_exited\0\u{1}builds\0\u{1}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1302,6 +1519,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularBoolField(value: &self.pullMissing) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.startExited) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.builds) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
@@ -1327,6 +1545,9 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     if self.builds != false {
       try visitor.visitSingularBoolField(value: self.builds, fieldNumber: 5)
     }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1336,6 +1557,7 @@ nonisolated extension Warren_V1_DeployIntent: SwiftProtobuf.Message, SwiftProtob
     if lhs.pullMissing != rhs.pullMissing {return false}
     if lhs.startExited != rhs.startExited {return false}
     if lhs.builds != rhs.builds {return false}
+    if lhs._files != rhs._files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -383,6 +383,16 @@ package nonisolated struct Warren_V1_Volume: @unchecked Sendable {
   /// Clears the value of `superseded`. Subsequent reads from it will return its default value.
   package mutating func clearSuperseded() {_uniqueStorage()._superseded = nil}
 
+  /// When its data last left a node that was out of reach.
+  package var epochStart: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._epochStart ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._epochStart = newValue}
+  }
+  /// Returns true if `epochStart` has been explicitly set.
+  package var hasEpochStart: Bool {_storage._epochStart != nil}
+  /// Clears the value of `epochStart`. Subsequent reads from it will return its default value.
+  package mutating func clearEpochStart() {_uniqueStorage()._epochStart = nil}
+
   /// In answers of the API only, never stored.
   package var services: [String] {
     get {_storage._services}
@@ -1744,7 +1754,7 @@ nonisolated extension Warren_V1_SyncedFileKind: SwiftProtobuf._ProtoNameProvidin
 
 nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Volume"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{1}options\0\u{3}node_id\0\u{3}data_id\0\u{3}has_data\0\u{1}owner\0\u{1}transfer\0\u{1}bindings\0\u{1}services\0\u{3}size_bytes\0\u{1}unknown\0\u{1}missing\0\u{3}last_users\0\u{3}used_at\0\u{1}path\0\u{1}origin\0\u{1}disposal\0\u{3}deleted_at\0\u{1}empty\0\u{2}\u{7}backup\0\u{3}inherited_backup\0\u{3}last_backup_at\0\u{4}\u{8}sealed_options\0\u{2}\u{1e}hold\0\u{2}\u{1e}standby\0\u{3}declared_standby\0\u{1}superseded\0\u{3}standby_status\0\u{3}epoch_start\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1771,6 +1781,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _standby: Warren_V1_StandbyPolicy? = nil
     var _declaredStandby: Warren_V1_StandbyPolicy? = nil
     var _superseded: Warren_V1_SupersededData? = nil
+    var _epochStart: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _services: [String] = []
     var _sizeBytes: Int64? = nil
     var _unknown: Bool = false
@@ -1813,6 +1824,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _standby = source._standby
       _declaredStandby = source._declaredStandby
       _superseded = source._superseded
+      _epochStart = source._epochStart
       _services = source._services
       _sizeBytes = source._sizeBytes
       _unknown = source._unknown
@@ -1871,6 +1883,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 101: try { try decoder.decodeSingularMessageField(value: &_storage._declaredStandby) }()
         case 102: try { try decoder.decodeSingularMessageField(value: &_storage._superseded) }()
         case 103: try { try decoder.decodeSingularMessageField(value: &_storage._standbyStatus) }()
+        case 104: try { try decoder.decodeSingularMessageField(value: &_storage._epochStart) }()
         default: break
         }
       }
@@ -1979,6 +1992,9 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._standbyStatus {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
       } }()
+      try { if let v = _storage._epochStart {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 104)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2012,6 +2028,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._standby != rhs_storage._standby {return false}
         if _storage._declaredStandby != rhs_storage._declaredStandby {return false}
         if _storage._superseded != rhs_storage._superseded {return false}
+        if _storage._epochStart != rhs_storage._epochStart {return false}
         if _storage._services != rhs_storage._services {return false}
         if _storage._sizeBytes != rhs_storage._sizeBytes {return false}
         if _storage._unknown != rhs_storage._unknown {return false}

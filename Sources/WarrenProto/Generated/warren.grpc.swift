@@ -287,6 +287,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "GetStackFiles" metadata.
+        package enum GetStackFiles: Sendable {
+            /// Request type for "GetStackFiles".
+            package typealias Input = Warren_V1_GetStackRequest
+            /// Response type for "GetStackFiles".
+            package typealias Output = Warren_V1_GetStackFilesResponse
+            /// Descriptor for "GetStackFiles".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "GetStackFiles",
+                type: .unary
+            )
+        }
         /// Namespace for "RollBackStack" metadata.
         package enum RollBackStack: Sendable {
             /// Request type for "RollBackStack".
@@ -1002,6 +1015,45 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "RepairBackups" metadata.
+        package enum RepairBackups: Sendable {
+            /// Request type for "RepairBackups".
+            package typealias Input = Warren_V1_RepairBackupsRequest
+            /// Response type for "RepairBackups".
+            package typealias Output = Warren_V1_BackupProgress
+            /// Descriptor for "RepairBackups".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RepairBackups",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "PruneBackups" metadata.
+        package enum PruneBackups: Sendable {
+            /// Request type for "PruneBackups".
+            package typealias Input = Warren_V1_PruneBackupsRequest
+            /// Response type for "PruneBackups".
+            package typealias Output = Warren_V1_BackupSnapshot
+            /// Descriptor for "PruneBackups".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "PruneBackups",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "StartDrills" metadata.
+        package enum StartDrills: Sendable {
+            /// Request type for "StartDrills".
+            package typealias Input = Warren_V1_StartDrillsRequest
+            /// Response type for "StartDrills".
+            package typealias Output = Warren_V1_StartDrillsResponse
+            /// Descriptor for "StartDrills".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "StartDrills",
+                type: .unary
+            )
+        }
         /// Namespace for "CreateVolume" metadata.
         package enum CreateVolume: Sendable {
             /// Request type for "CreateVolume".
@@ -1323,6 +1375,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ListServices.descriptor,
             ServiceLogs.descriptor,
             GetStack.descriptor,
+            GetStackFiles.descriptor,
             RollBackStack.descriptor,
             DeleteStacks.descriptor,
             StartVolumeMove.descriptor,
@@ -1378,6 +1431,9 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ListBackupSnapshots.descriptor,
             RunBackup.descriptor,
             CheckBackups.descriptor,
+            RepairBackups.descriptor,
+            PruneBackups.descriptor,
+            StartDrills.descriptor,
             CreateVolume.descriptor,
             GetVolumeByName.descriptor,
             DeleteVolume.descriptor,
@@ -1756,6 +1812,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_GetStackRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackResponse>
+
+        /// Handle the "GetStackFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_GetStackRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_GetStackFilesResponse` messages.
+        func getStackFiles(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_GetStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackFilesResponse>
 
         /// Handle the "RollBackStack" method.
         ///
@@ -2647,6 +2721,52 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
 
+        /// Handle the "RepairBackups" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RepairBackupsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func repairBackups(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RepairBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
+        /// Handle the "PruneBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_PruneBackupsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupSnapshot` messages.
+        func pruneBackups(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_PruneBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>
+
+        /// Handle the "StartDrills" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_StartDrillsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_StartDrillsResponse` messages.
+        func startDrills(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_StartDrillsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartDrillsResponse>
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -3335,6 +3455,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_GetStackRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackResponse>
+
+        /// Handle the "GetStackFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_GetStackFilesResponse` message.
+        func getStackFiles(
+            request: GRPCCore.ServerRequest<Warren_V1_GetStackRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackFilesResponse>
 
         /// Handle the "RollBackStack" method.
         ///
@@ -4226,6 +4364,52 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
 
+        /// Handle the "RepairBackups" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupProgress` messages.
+        func repairBackups(
+            request: GRPCCore.ServerRequest<Warren_V1_RepairBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>
+
+        /// Handle the "PruneBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PruneBackupsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_BackupSnapshot` messages.
+        func pruneBackups(
+            request: GRPCCore.ServerRequest<Warren_V1_PruneBackupsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>
+
+        /// Handle the "StartDrills" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrillsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_StartDrillsResponse` message.
+        func startDrills(
+            request: GRPCCore.ServerRequest<Warren_V1_StartDrillsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartDrillsResponse>
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -4914,6 +5098,24 @@ extension Warren_V1_WarrenAPI {
             request: Warren_V1_GetStackRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_GetStackResponse
+
+        /// Handle the "GetStackFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_GetStackRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_GetStackFilesResponse` to respond with.
+        func getStackFiles(
+            request: Warren_V1_GetStackRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_GetStackFilesResponse
 
         /// Handle the "RollBackStack" method.
         ///
@@ -5813,6 +6015,54 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "RepairBackups" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RepairBackupsRequest` message.
+        ///   - response: A response stream of `Warren_V1_BackupProgress` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func repairBackups(
+            request: Warren_V1_RepairBackupsRequest,
+            response: GRPCCore.RPCWriter<Warren_V1_BackupProgress>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "PruneBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_PruneBackupsRequest` message.
+        ///   - response: A response stream of `Warren_V1_BackupSnapshot` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func pruneBackups(
+            request: Warren_V1_PruneBackupsRequest,
+            response: GRPCCore.RPCWriter<Warren_V1_BackupSnapshot>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "StartDrills" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_StartDrillsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_StartDrillsResponse` to respond with.
+        func startDrills(
+            request: Warren_V1_StartDrillsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_StartDrillsResponse
+
         /// Handle the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -6389,6 +6639,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackResponse>(),
             handler: { request, context in
                 try await self.getStack(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.GetStackFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStackRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackFilesResponse>(),
+            handler: { request, context in
+                try await self.getStackFiles(
                     request: request,
                     context: context
                 )
@@ -7000,6 +7261,39 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RepairBackups.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RepairBackupsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupProgress>(),
+            handler: { request, context in
+                try await self.repairBackups(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.PruneBackups.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PruneBackupsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_BackupSnapshot>(),
+            handler: { request, context in
+                try await self.pruneBackups(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.StartDrills.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartDrillsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartDrillsResponse>(),
+            handler: { request, context in
+                try await self.startDrills(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.CreateVolume.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_CreateVolumeRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_CreateVolumeResponse>(),
@@ -7461,6 +7755,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackResponse> {
         let response = try await self.getStack(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func getStackFiles(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_GetStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_GetStackFilesResponse> {
+        let response = try await self.getStackFiles(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -8061,6 +8366,39 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         return response
     }
 
+    package func repairBackups(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RepairBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        let response = try await self.repairBackups(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func pruneBackups(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_PruneBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot> {
+        let response = try await self.pruneBackups(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func startDrills(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_StartDrillsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_StartDrillsResponse> {
+        let response = try await self.startDrills(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
     package func createVolume(
         request: GRPCCore.StreamingServerRequest<Warren_V1_CreateVolumeRequest>,
         context: GRPCCore.ServerContext
@@ -8579,6 +8917,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackResponse> {
         return GRPCCore.ServerResponse<Warren_V1_GetStackResponse>(
             message: try await self.getStack(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func getStackFiles(
+        request: GRPCCore.ServerRequest<Warren_V1_GetStackRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_GetStackFilesResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_GetStackFilesResponse>(
+            message: try await self.getStackFiles(
                 request: request.message,
                 context: context
             ),
@@ -9330,6 +9681,53 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
                 )
                 return [:]
             }
+        )
+    }
+
+    package func repairBackups(
+        request: GRPCCore.ServerRequest<Warren_V1_RepairBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_BackupProgress>(
+            metadata: [:],
+            producer: { writer in
+                try await self.repairBackups(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func pruneBackups(
+        request: GRPCCore.ServerRequest<Warren_V1_PruneBackupsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot> {
+        return GRPCCore.StreamingServerResponse<Warren_V1_BackupSnapshot>(
+            metadata: [:],
+            producer: { writer in
+                try await self.pruneBackups(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func startDrills(
+        request: GRPCCore.ServerRequest<Warren_V1_StartDrillsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_StartDrillsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_StartDrillsResponse>(
+            message: try await self.startDrills(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
         )
     }
 
@@ -10090,6 +10488,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStackResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetStackFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStackFilesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getStackFiles<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStackFilesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackFilesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "RollBackStack" method.
@@ -11257,6 +11678,67 @@ extension Warren_V1_WarrenAPI {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "RepairBackups" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RepairBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func repairBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RepairBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RepairBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "PruneBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PruneBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_PruneBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupSnapshot` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func pruneBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PruneBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PruneBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupSnapshot>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StartDrills" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrillsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartDrillsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartDrillsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func startDrills<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartDrillsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartDrillsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartDrillsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrillsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -12378,6 +12860,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.unary(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.GetStack.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetStackFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Needs feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_GetStackRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_GetStackFilesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func getStackFiles<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_GetStackRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_GetStackFilesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackFilesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.GetStackFiles.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -14139,6 +14655,96 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "RepairBackups" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > These need feature level 11.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RepairBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func repairBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RepairBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RepairBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupProgress>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RepairBackups.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "PruneBackups" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_PruneBackupsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_PruneBackupsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_BackupSnapshot` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func pruneBackups<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_PruneBackupsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_PruneBackupsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_BackupSnapshot>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.PruneBackups.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StartDrills" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_StartDrillsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_StartDrillsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_StartDrillsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func startDrills<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_StartDrillsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_StartDrillsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_StartDrillsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrillsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.StartDrills.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "CreateVolume" method.
         ///
         /// > Source IDL Documentation:
@@ -15393,6 +15999,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStackResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetStackFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Needs feature level 11.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_GetStackRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStackFiles<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_GetStackRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackFilesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getStackFiles(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GetStackRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GetStackFilesResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -16877,6 +17512,81 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "RepairBackups" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > These need feature level 11.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RepairBackupsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func repairBackups<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RepairBackupsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.repairBackups(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RepairBackupsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupProgress>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PruneBackups" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_PruneBackupsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func pruneBackups<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_PruneBackupsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.pruneBackups(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PruneBackupsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_BackupSnapshot>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartDrills" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_StartDrillsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startDrills<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_StartDrillsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrillsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.startDrills(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_StartDrillsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_StartDrillsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "CreateVolume" method.
     ///
     /// > Source IDL Documentation:
@@ -18095,6 +18805,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.getStack(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetStackFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Needs feature level 11.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func getStackFiles<Result>(
+        _ message: Warren_V1_GetStackRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_GetStackFilesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_GetStackRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getStackFiles(
             request: request,
             options: options,
             onResponse: handleResponse
@@ -19797,6 +20540,93 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.checkBackups(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RepairBackups" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > These need feature level 11.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func repairBackups<Result>(
+        _ message: Warren_V1_RepairBackupsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RepairBackupsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.repairBackups(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PruneBackups" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func pruneBackups<Result>(
+        _ message: Warren_V1_PruneBackupsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Warren_V1_BackupSnapshot>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_PruneBackupsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.pruneBackups(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StartDrills" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func startDrills<Result>(
+        _ message: Warren_V1_StartDrillsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_StartDrillsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_StartDrillsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.startDrills(
             request: request,
             options: options,
             onResponse: handleResponse

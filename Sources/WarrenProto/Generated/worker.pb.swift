@@ -491,6 +491,9 @@ package nonisolated struct Warren_V1_BackupPlan: Sendable {
 
   package var items: [Warren_V1_BackupPlan.Item] = []
 
+  /// no file is taken for unchanged
+  package var rereadsAll: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Item: Sendable {
@@ -1560,6 +1563,9 @@ package nonisolated struct Warren_V1_SnapshotFetch: Sendable {
   package var fileName: String = String()
 
   package var requiresEmptyPath: Bool = false
+
+  /// For a drill: it takes only spare room, and a directory gets the file_name too. Needs feature level 11.
+  package var isScratch: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2927,7 +2933,7 @@ nonisolated extension Warren_V1_AssignmentPart: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupPlan"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}access\0\u{3}cluster_id\0\u{1}generation\0\u{1}items\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destination\0\u{1}access\0\u{3}cluster_id\0\u{1}generation\0\u{1}items\0\u{3}rereads_all\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2940,6 +2946,7 @@ nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.generation) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.rereadsAll) }()
       default: break
       }
     }
@@ -2965,6 +2972,9 @@ nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf
     if !self.items.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 5)
     }
+    if self.rereadsAll != false {
+      try visitor.visitSingularBoolField(value: self.rereadsAll, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2974,6 +2984,7 @@ nonisolated extension Warren_V1_BackupPlan: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.clusterID != rhs.clusterID {return false}
     if lhs.generation != rhs.generation {return false}
     if lhs.items != rhs.items {return false}
+    if lhs.rereadsAll != rhs.rereadsAll {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4786,7 +4797,7 @@ nonisolated extension Warren_V1_VolumeOperation: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotFetch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}access\0\u{3}snapshot_id\0\u{1}top\0\u{1}volume\0\u{3}file_name\0\u{3}requires_empty_path\0\u{3}is_scratch\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4800,6 +4811,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularMessageField(value: &self._volume) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.fileName) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.requiresEmptyPath) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isScratch) }()
       default: break
       }
     }
@@ -4828,6 +4840,9 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if self.requiresEmptyPath != false {
       try visitor.visitSingularBoolField(value: self.requiresEmptyPath, fieldNumber: 6)
     }
+    if self.isScratch != false {
+      try visitor.visitSingularBoolField(value: self.isScratch, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4838,6 +4853,7 @@ nonisolated extension Warren_V1_SnapshotFetch: SwiftProtobuf.Message, SwiftProto
     if lhs._volume != rhs._volume {return false}
     if lhs.fileName != rhs.fileName {return false}
     if lhs.requiresEmptyPath != rhs.requiresEmptyPath {return false}
+    if lhs.isScratch != rhs.isScratch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

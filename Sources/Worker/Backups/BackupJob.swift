@@ -1,11 +1,19 @@
 import ClusterModel
 import Foundation
+import NIOConcurrencyHelpers
 import Orchestration
 import Restic
 
 /// One pass over a plan. Each item ends with a result in the ledger.
 struct BackupJob: Sendable {
   private typealias Item = BackupPlan.Item
+
+  private struct Upload {
+    let item: Item
+    let saved: Restic.Saved
+    let time: Timestamp
+    let frozenFor: Duration
+  }
 
   /// A command that hangs must not stop the node's other backups for good.
   private static let dumpTimeout = Duration.seconds(12 * 3600)
@@ -16,6 +24,7 @@ struct BackupJob: Sendable {
   let ledger: BackupLedger
   let now: @Sendable () -> Timestamp
   let progress: @Sendable (BackupProgress) -> Void
+  private let uploads = NIOLockedValueBox<[Upload]>([])
 
   func run() async {
     let start = now()
@@ -31,6 +40,25 @@ struct BackupJob: Sendable {
     for planned in plan.groups {
       let group = await withoutRepository(planned)
       do { try await save(group) } catch { await fail(group, error) }
+    }
+    await confirm(uploads.withLockedValue { $0 })
+  }
+
+  /// A snapshot counts as good once the repository is seen to have its packs.
+  private func confirm(_ uploads: [Upload]) async {
+    if uploads.isEmpty { return }
+    report("checking the repository", of: uploads.map(\.item))
+    do { try await restic.requireIndexedPacks() } catch { return await fail(uploads.map(\.item), error) }
+    for upload in uploads {
+      let sharesDisk = try? await copies.withLiveData(of: upload.item.data) { restic.sharesDisk(with: $0) }
+      let record = await ledger.update(plan.blankRecord(of: upload.item)) {
+        $0.succeed(at: upload.time)
+        $0.snapshotID = upload.saved.id
+        $0.sizeBytes = upload.saved.sizeBytes
+        $0.frozenFor = upload.frozenFor
+        $0.sharesDisk = sharesDisk == true
+      }
+      progress(BackupProgress(upload.item.volume.backupName, result: record))
     }
   }
 
@@ -115,19 +143,13 @@ struct BackupJob: Sendable {
       ?? ((try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? UInt64 == 0)
     report("uploading", of: [item])
     do {
-      let saved = try await restic.backUp(path, as: snapshot) { done, total in
+      let saved = try await restic.backUp(path, as: snapshot, rereadsAll: plan.rereadsAll) { done, total in
         var step = BackupProgress(name, step: "uploading")
         step.doneBytes = done
         step.totalBytes = total
         progress(step)
       }
-      let record = await ledger.update(plan.blankRecord(of: item)) {
-        $0.succeed(at: shared.time)
-        $0.snapshotID = saved.id
-        $0.sizeBytes = saved.sizeBytes
-        $0.frozenFor = frozenFor
-      }
-      progress(BackupProgress(name, result: record))
+      uploads.withLockedValue { $0.append(Upload(item: item, saved: saved, time: shared.time, frozenFor: frozenFor)) }
     } catch {
       await fail([item], error)
     }

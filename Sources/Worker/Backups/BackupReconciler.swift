@@ -3,15 +3,17 @@ package import Logging
 import Orchestration
 import Restic
 
-/// Makes the node's backups, one at a time, from the plans in its journal. It needs no manager: the results are
-/// journaled too, and reported when there is a session.
+/// Makes the node's backups from the plans in its journal, one at a time for each destination. It needs no manager:
+/// the results are journaled too, and reported when there is a session.
 package actor BackupReconciler: NodeReconciler, BackupOperations {
   /// Returns once the leader has stored the records.
   package typealias Report = @Sendable ([BackupRecord]) async throws -> Void
 
   private struct Request {
+    typealias Progress = AsyncThrowingStream<BackupProgress, any Error>.Continuation
+
     var plan: BackupPlan
-    var progress: AsyncThrowingStream<BackupProgress, any Error>.Continuation
+    var progress: Progress
   }
 
   /// The wall clock may jump, so it is read again and again.
@@ -26,7 +28,8 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
   private let wakeUps = ChangeSignal()
   private var plans: [String: BackupPlan] = [:]
   private var requests: [Request] = []
-  private var running: (plan: String, task: Task<Void, Never>)?
+  /// By the id of the plan.
+  private var running: [String: Task<Void, Never>] = [:]
 
   package init(
     copies: any DataCopying, journal: Journal, cacheDirectory: String,
@@ -44,7 +47,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
     guard state.isComplete || !state.backups.isEmpty else { return }
     let before = plans
     state.apply(\.backups, to: &plans) { $0 }
-    if let running, before[running.plan] != nil, plans[running.plan] == nil { running.task.cancel() }
+    for (id, task) in running where before[id] != nil && plans[id] == nil { task.cancel() }
     await ledger.keep(Set(plans.values.flatMap { $0.items.map($0.blankRecord).map(\.id) }))
     let copied = plans.values.flatMap(\.items).filter { $0.policy.method == .copy }
     await copies.keepCopies(of: Set(copied.map(\.volume.dataID)))
@@ -68,33 +71,37 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
       }
     }
     timer?.cancel()
+    for task in running.values { task.cancel() }
+    for task in running.values { await task.value }
     for request in requests { request.progress.finish() }
     await reporting
   }
 
   private func work() async {
-    while !requests.isEmpty, !Task.isCancelled {
-      let request = requests.removeFirst()
-      await perform(request.plan, lockTimeout: .seconds(60)) { request.progress.yield($0) }
-      request.progress.finish()
-    }
-    for id in plans.keys.sorted() where !Task.isCancelled {
-      let records = await ledger.records
-      if let due = plans[id]?.due(records, now: now()) { await perform(due, lockTimeout: .seconds(300)) { _ in } }
+    let records = await ledger.records
+    for id in Set(plans.keys).union(requests.map(\.plan.id)) where running[id] == nil && !Task.isCancelled {
+      if let index = requests.firstIndex(where: { $0.plan.id == id }) {
+        let request = requests.remove(at: index)
+        start(request.plan, reportingTo: request.progress)
+      } else if let due = plans[id]?.due(records, now: now()) {
+        start(due, reportingTo: nil)
+      }
     }
   }
 
-  private func perform(
-    _ plan: BackupPlan, lockTimeout: Duration, progress: @escaping @Sendable (BackupProgress) -> Void
-  ) async {
+  /// - Parameter progress: nil for a scheduled backup.
+  private func start(_ plan: BackupPlan, reportingTo progress: Request.Progress?) {
     var restic = Restic(plan.access, .volumes)
     restic.cacheDirectory = cacheDirectory
-    restic.lockTimeout = lockTimeout
-    let job = BackupJob(plan: plan, restic: restic, copies: copies, ledger: ledger, now: now, progress: progress)
-    let task = Task { await job.run() }
-    running = (plan.id, task)
-    await task.waitForwardingCancellation()
-    running = nil
+    restic.lockTimeout = .seconds(progress == nil ? 300 : 60)
+    restic.bandwidth = plan.destination.bandwidth
+    let job = BackupJob(plan: plan, restic: restic, copies: copies, ledger: ledger, now: now) { progress?.yield($0) }
+    running[plan.id] = Task {
+      await job.run()
+      progress?.finish()
+      running[plan.id] = nil
+      wakeUps.send()
+    }
   }
 
   package func probeRepository(_ access: BackupAccess) async throws { try await Restic(access, .volumes).probe() }
@@ -104,7 +111,7 @@ package actor BackupReconciler: NodeReconciler, BackupOperations {
       throw WarrenError(.resourceExhausted, "\(requests.count) backups are waiting on this node; try again later")
     }
     let (stream, progress) = AsyncThrowingStream<BackupProgress, any Error>.makeStream()
-    for item in plan.items where running != nil {
+    for item in plan.items where running[plan.id] != nil {
       progress.yield(BackupProgress(item.volume.backupName, step: "waiting for another backup"))
     }
     requests.append(Request(plan: plan, progress: progress))

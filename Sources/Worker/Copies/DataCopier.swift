@@ -18,6 +18,7 @@ package struct DataCopier: DataCopying {
   /// Until then `users` lacks the containers of the last daemon.
   let hasAdopted = NIOLockedValueBox(false)
   let kept = NIOLockedValueBox<Set<String>>([])
+  private let turns = BackupTurns()
   private let dumps = Gate(limit: 1)
   private let now: @Sendable () -> Timestamp
 
@@ -39,13 +40,32 @@ package struct DataCopier: DataCopying {
     var originals: [String: OriginalData] = [:]
     for data in group { originals[data.dataID] = try await locate(data) }
     var isCopied = false
-    do {
-      return try await withCopy(of: originals, maxFreeze: maxFreeze) { copy in
+    func copy(as ids: [String: String]) async throws -> Value {
+      let renamed = Dictionary(originals.map { (ids[$0.key] ?? $0.key, $0.value) }) { $1 }
+      return try await withCopy(of: renamed, maxFreeze: maxFreeze) { copy in
         isCopied = true
-        return try await body(copy)
+        var result = copy
+        if !ids.isEmpty { result.paths = ids.compactMapValues { copy.paths[$0] } }
+        return try await body(result)
+      }
+    }
+    do {
+      return try await turns.withCopyIDs(for: Set(originals.keys)) { ids in
+        let extra = Set(ids.values).subtracting(ids.keys)
+        do {
+          let value = try await copy(as: ids)
+          // After a failure the periodic cleanup removes them.
+          try? await store.removeIdle(of: extra)
+          return value
+        } catch let error as WarrenError where error.code == .resourceExhausted && !isCopied && !extra.isEmpty {
+          return try await copy(as: [:])
+        }
       }
     } catch let error as WarrenError where !isCopied { throw Self.addingRemedies(to: error) }
   }
+
+  /// Removes the copies that only speed up the next backup.
+  func removeIdleCopies() async { try? await store.removeIdle { _ in false } }
 
   /// - Parameter originals: by the id under which each copy is kept.
   func withCopy<Value: Sendable>(
@@ -76,7 +96,9 @@ package struct DataCopier: DataCopying {
       let candidates = users.withLockedValue { $0.dumpCandidates(for: path, service: service) }
       try await DumpCommand(arguments: command, name: data.name).run(inOneOf: candidates, containers, to: write)
     }
-    return try await store.withDump(of: data.dataID, name: data.name, from: source, body)
+    return try await turns.withCopyIDs(for: [data.dataID]) { ids in
+      try await store.withDump(of: ids[data.dataID] ?? data.dataID, name: data.name, from: source, body)
+    }
   }
 
   package func withLiveData<Value: Sendable>(

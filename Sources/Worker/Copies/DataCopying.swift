@@ -1,6 +1,6 @@
 /// Gives backups the data of this node in a form that can be read while its services run.
 ///
-/// What a method passes to `body` is valid until that returns. Copies and dumps of the same data wait for each other.
+/// What a method passes to `body` is valid until that returns.
 package protocol DataCopying: Sendable {
   /// Copies all of `group` as it is at one moment. The containers that write to it are frozen for the last step.
   /// - Throws: `dataLoss` when data is missing, `resourceExhausted` without room for the copy, and `deadlineExceeded`

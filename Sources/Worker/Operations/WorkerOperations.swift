@@ -29,7 +29,8 @@ package struct WorkerOperations: NodeOperations {
     self.runtime = runtime
     self.volumes = volumes.mounter
     paths = volumes.paths
-    restorer = SnapshotRestorer(agent: agent, directories: volumes.mounter.directories, standbys: replicas)
+    restorer = SnapshotRestorer(
+      agent: agent, directories: volumes.mounter.directories, copies: copies, standbys: replicas)
     self.copies = copies
     self.backups = backups
     self.replicas = replicas

@@ -8,12 +8,14 @@ struct SnapshotRestorer: Sendable {
   private let agent: Agent
   private let data: RestoredData
   private let standbys: ReplicationReconciler?
+  private let copies: DataCopier
   /// A new leader's call may arrive while the old one's is still ending.
   private let busy = NIOLockedValueBox<Set<String>>([])
 
   private static let pollInterval = Duration.milliseconds(200)
 
-  init(agent: Agent, directories: VolumeDirectories, standbys: ReplicationReconciler?) {
+  init(agent: Agent, directories: VolumeDirectories, copies: DataCopier, standbys: ReplicationReconciler?) {
+    self.copies = copies
     self.standbys = standbys
     self.agent = agent
     data = RestoredData(directories: directories)
@@ -50,14 +52,18 @@ struct SnapshotRestorer: Sendable {
     do {
       let restic = Restic(fetch.access, .volumes)
       let total = max(try await restic.size(of: fetch.snapshot), 0)
-      let reserve = Int64(min((DiskSpace(of: directory)?.totalBytes ?? 0) / 50, 256 << 20))
+      let size = DiskSpace(of: directory)?.totalBytes ?? 0
+      // On a disk that is low, Warren would give up the trash and copies of standbys for a drill.
+      let reserve = Int64(fetch.isScratch ? min(size / 100 * 15, 10 << 30) : min(size / 50, 256 << 20))
       let room: @Sendable () -> Int64 = { Int64(clamping: DiskSpace(of: directory)?.freeBytes ?? .max) - reserve }
-      if total > room() { await standbys?.giveWay(toBytes: total) }
+      if total > room() { await copies.removeIdleCopies() }
+      if total > room(), !fetch.isScratch { await standbys?.giveWay(toBytes: total) }
       let before = max(room(), 0)
       let full = WarrenError(
         .resourceExhausted,
         "it needs \(ByteCount.text(total)) beside the present data, and the disk has room for "
-          + "\(ByteCount.text(before)); free some space (see: warren volume list --deleted), or use --node")
+          + "\(ByteCount.text(before)); free some space (see: warren volume list --deleted)"
+          + (fetch.isScratch ? "" : ", or use --node"))
       guard total <= before else { throw full }
       try await withCancellation(
         when: {

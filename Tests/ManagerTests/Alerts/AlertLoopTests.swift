@@ -18,6 +18,8 @@ import Testing
       targets.withLockedValue { $0.append(url.target) }
       if url.target.hasSuffix("hangs") { try await ManualClock().sleep(for: .seconds(1)) }
     }
+
+    func probe(_ url: AlertURL) {}
   }
 
   private let clock = ManualClock()

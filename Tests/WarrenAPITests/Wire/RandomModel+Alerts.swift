@@ -45,6 +45,8 @@ extension RandomModel {
     value.endedAt = optional { $0.time() }
     value.isDelivered = bool()
     value.flapHold = duration()
+    value.raisedAt = optional { $0.time() }
+    value.isWithdrawn = bool()
     return value
   }
 

@@ -1,7 +1,11 @@
 import ClusterModel
 
 extension RandomModel {
-  mutating func backupPolicy() -> BackupPolicy { BackupPolicy(pick(BackupPolicy.Method.allCases), command: texts()) }
+  mutating func backupPolicy() -> BackupPolicy {
+    var value = BackupPolicy(pick(BackupPolicy.Method.allCases), command: texts())
+    value.verify = texts()
+    return value
+  }
 
   mutating func backupDestination() -> BackupDestination {
     var value = BackupDestination(id: Identifier(text()), name: text(), repository: text())
@@ -10,6 +14,9 @@ extension RandomModel {
     value.keep = text()
     value.stack = text()
     value.maxFreeze = duration()
+    value.verifyEvery = duration()
+    value.drillSchedule = text()
+    value.bandwidth = Int64(count())
     value.sealedCredentials = bytes()
     value.unknown = unknown()
     return value
@@ -20,8 +27,10 @@ extension RandomModel {
     access.environment = labels()
     access.sshKey = text()
     access.knownHosts = text()
+    access.caCertificates = text()
     var value = BackupPlan(destination: backupDestination(), access: access, cluster: ClusterID(text()))
     value.generation = text()
+    value.rereadsAll = bool()
     value.items = list {
       var item = BackupPlan.Item($0.volume(), policy: $0.backupPolicy())
       item.stack = $0.text()
@@ -44,6 +53,16 @@ extension RandomModel {
     value.snapshotID = text()
     value.sizeBytes = Int64(count())
     value.frozenFor = duration()
+    value.sharesDisk = bool()
+    value.damage = optional { BackupDamage($0.text(), foundAt: $0.time()) }
+    value.progress = optional { random in
+      var progress = CheckProgress()
+      progress.parts = random.count()
+      progress.partsRead = random.count()
+      progress.partReadAt = random.optional { $0.time() }
+      progress.allReadAt = random.optional { $0.time() }
+      return progress
+    }
     value.unknown = unknown()
     return value
   }

@@ -10,7 +10,7 @@ extension RandomModel {
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,
-    .importVolume, .deleteVolume, .undeleteVolume,
+    .importVolume, .deleteVolume, .undeleteVolume, .drill,
   ]
   static let operationStates: [ClusterOperation.State] = [.running, .cancelling, .succeeded, .failed, .cancelled]
   static let operationSteps: [ClusterOperation.Step] = [.waiting, .stopping, .copying, .cleaningUp]
@@ -27,6 +27,8 @@ extension RandomModel {
     value.disowned = list { $0.objectName() }
     value.deleting = bool()
     value.prunedImages = labels()
+    value.sealedFiles = bytes()
+    value.filesDeploy = uint64()
     value.unknown = unknown()
     return value
   }
@@ -74,6 +76,7 @@ extension RandomModel {
     value.newName = text()
     value.node = pick([nil, "n1"])
     value.isAlone = bool()
+    value.acceptsRewritten = bool()
     value.choices = labels().mapValues { NodeID($0) }
     return value
   }
@@ -101,6 +104,11 @@ extension RandomModel {
       var request = UndeleteRequest(volumeCopy(), on: NodeID(text()), newName: text(), replaces: bool())
       request.replacesEmpty = bool()
       return .undeleteVolume(request)
+    case .drill:
+      var drill = Drill(destination: text())
+      drill.restoreTime = optional { $0.duration() }
+      drill.startTime = optional { $0.duration() }
+      return .drill(drill)
     }
   }
 

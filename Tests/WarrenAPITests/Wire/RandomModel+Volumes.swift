@@ -32,6 +32,7 @@ extension RandomModel {
     value.inheritedBackup = optional { $0.backupPolicy() }
     value.standby = optional { $0.standbyPolicy() }
     value.declaredStandby = optional { $0.standbyPolicy() }
+    value.epochStart = optional { $0.time() }
     value.superseded = optional { .init(volume: $0.text(), at: $0.time(), dataTime: $0.time()) }
     value.lastUsers = [ClusterVolume.User(service: text(), stack: text(), slot: count())]
     value.usedAt = optional { $0.time() }

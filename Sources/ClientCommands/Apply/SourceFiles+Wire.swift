@@ -1,0 +1,33 @@
+import ClusterModel
+import Foundation
+import Manifests
+import WarrenProto
+
+extension SourceFiles {
+  /// As many as the cluster keeps. Compose files and variables come first, because they are read first.
+  var wire: Warren_V1_ProjectFiles {
+    var message = Warren_V1_ProjectFiles()
+    message.composeFiles = composeFiles.prefix(32).map(name)
+    var room = ClusterStack.mostFileBytes
+    for (path, data) in files {
+      let size = data.count + path.utf8.count + 16
+      guard size <= room else {
+        if message.omitted.count < 20 { message.omitted.append(name(of: path).clipped(toBytes: 512)) }
+        continue
+      }
+      room -= size
+      var status = stat()
+      message.files.append(
+        .with {
+          $0.path = name(of: path)
+          $0.data = Data(data)
+          $0.mode = stat(path, &status) == 0 ? status.st_mode & 0o755 : 0o600
+        })
+    }
+    return message
+  }
+
+  private func name(of path: String) -> String {
+    path.isWithin(directory) ? String(path.dropFirst(directory.count).drop { $0 == "/" }) : path
+  }
+}

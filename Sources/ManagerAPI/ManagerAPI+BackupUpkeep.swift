@@ -1,0 +1,75 @@
+import ClusterModel
+import ClusterStore
+import Dispatching
+package import GRPCCore
+import ManagerCore
+import Protection
+import SwiftProtobuf
+import WarrenAPI
+package import WarrenProto
+
+/// Checks, repairs, prunes and drills.
+extension ManagerAPI {
+  package func checkBackups(
+    request: Warren_V1_CheckBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
+  ) async throws {
+    let destinations = try await currentView().findBackupDestinations(request.destination)
+    try await context.whileConnected {
+      for destination in destinations {
+        var progress = BackupProgress(destination.repository, step: "checking")
+        try await response.write(progress.wire(at: destination.name))
+        let repository = BackupRepository(destination, try backupContext())
+        progress.result = try await repository.check(readingData: request.readData)
+        progress.step = "checked"
+        try await response.write(progress.wire(at: destination.name))
+      }
+    }
+  }
+
+  package func repairBackups(
+    request: Warren_V1_RepairBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
+  ) async throws {
+    let destination = try await viewWithoutReaders().findBackupDestination(request.destination)
+    let name = destination.name
+    try await context.whileConnected {
+      let repair = BackupRepair(destination, try backupContext()) { try await response.write($0.wire(at: name)) }
+      try await repair.run { snapshot in
+        var progress = BackupProgress(snapshot.name, step: "lost").wire(at: name)
+        progress.lost = snapshot.wire(at: name)
+        try await response.write(progress)
+      }
+    }
+  }
+
+  package func pruneBackups(
+    request: Warren_V1_PruneBackupsRequest, response: RPCWriter<Warren_V1_BackupSnapshot>, context: ServerContext
+  ) async throws {
+    let destinations = try await viewWithoutReaders().findBackupDestinations(request.destination)
+    try await context.whileConnected {
+      for destination in destinations {
+        let repository = BackupRepository(destination, try backupContext())
+        let pruned = request.dryRun ? nil : try await repository.prune(always: true)
+        let snapshots = if let pruned { pruned.removed } else { try await repository.expiredSnapshots() }
+        for snapshot in snapshots.sorted(on: \.time) { try await response.write(snapshot.wire(at: destination.name)) }
+        guard let error = pruned?.result.error, !error.isEmpty else { continue }
+        throw WarrenError(.failedPrecondition, "backup \(destination.name) was not pruned \(error)")
+      }
+    }
+  }
+
+  package func startDrills(
+    request: Warren_V1_StartDrillsRequest, context: ServerContext
+  ) async throws -> Warren_V1_StartDrillsResponse {
+    let operations = try await start("StartDrills", requestID: request.requestID) {
+      try Drills.start(stack: request.stack, destination: request.destination, now: store.now(), in: &$0)
+    }
+    return .with { $0.operations = operations }
+  }
+
+  /// - Throws: while a restore or a drill may need what is about to be removed.
+  private func viewWithoutReaders() async throws -> StoreView {
+    let view = try await currentView()
+    if let reader = view.operationReadingBackups { throw reader.busyError }
+    return view
+  }
+}

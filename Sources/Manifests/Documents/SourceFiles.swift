@@ -1,0 +1,14 @@
+/// The files that a stack was read from.
+package struct SourceFiles {
+  /// The absolute path of the project's directory.
+  package var directory = "/"
+  /// The absolute paths of the Compose files that were named, in their order.
+  package var composeFiles: [String] = []
+  /// By absolute path, in the order in which they were read.
+  package private(set) var files: [(path: String, data: [UInt8])] = []
+  private var paths: Set<String> = []
+
+  mutating func add(_ data: [UInt8], at path: String) {
+    if paths.insert(path).inserted { files.append((path, data)) }
+  }
+}

@@ -1,0 +1,68 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+import Orchestration
+import Restic
+
+/// When a destination is checked, and what is known about damage to it. Pure.
+enum BackupChecks {
+  /// The part of the data that is to be read now: one a day, or all of it if the period is under two days.
+  static func dueSubset(at destination: BackupDestination, now: Timestamp, in view: StoreView) -> Restic.Subset? {
+    guard destination.verifyEvery > .zero else { return nil }
+    let parts = min(max(Int(destination.verifyEvery / .seconds(86_400)), 1), Restic.Subset.mostParts)
+    let interval = destination.verifyEvery / parts
+    let record = view.backupRecord(BackupRecord.check, at: destination.id)
+    // A time in the future is from a clock that was set back.
+    let hasPassed = { (time: Timestamp) in now - time >= interval || time - now > .seconds(3600) }
+    guard hasPassed(record.progress?.partReadAt ?? destination.meta.createdAt) else { return nil }
+    if !record.error.isEmpty, record.attemptedAt.map(hasPassed) == false {
+      guard record.damage == nil, BackupTiming.isRetryDue(record, now: now) else { return nil }
+    }
+    let read = record.progress.flatMap { $0.parts == parts ? $0.partsRead : nil } ?? 0
+    return Restic.Subset(read + 1, of: parts)
+  }
+
+  /// Starts the reading of all data over, so that only reading the damaged data again can end this.
+  static func noteDamage(
+    _ text: String, at destination: BackupDestination.ID, now: Timestamp, in transaction: inout StoreTransaction
+  ) throws {
+    var record = transaction.view.backupRecord(BackupRecord.check, at: destination)
+    guard record.meta.version != 0 else { return }
+    record.damage = BackupDamage(text.clipped(toBytes: 1024), foundAt: record.damage?.foundAt ?? now)
+    record.progress?.partsRead = 0
+    try transaction.put(record)
+  }
+
+  /// - Parameter start: when the reading began.
+  static func noteRead(
+    _ subset: Restic.Subset, at destination: BackupDestination.ID, start: Timestamp,
+    in transaction: inout StoreTransaction
+  ) throws {
+    var record = transaction.view.backupRecord(BackupRecord.check, at: destination)
+    var progress = record.progress ?? CheckProgress()
+    let isNext = subset.number == 1 || progress.parts == subset.parts && progress.partsRead == subset.number - 1
+    guard record.meta.version != 0, isNext else { return }
+    progress.parts = subset.parts
+    progress.partsRead = subset.number % subset.parts
+    progress.partReadAt = start
+    if subset.number == subset.parts {
+      progress.allReadAt = start
+      // A restore may have found damage in what had been read by then.
+      if record.damage.map({ $0.foundAt <= start }) == true { record.damage = nil }
+    }
+    record.progress = progress
+    try transaction.put(record)
+  }
+}
+
+extension StoreView {
+  /// A failed result that says so, if the destination is known to be damaged.
+  func damageResult(at destination: BackupDestination) -> BackupRecord? {
+    guard let damage = backupRecord(BackupRecord.check, at: destination.id).damage else { return nil }
+    var result = BackupRecord(BackupRecord.check, at: destination.id)
+    result.fail(
+      "damage was found at \(damage.foundAt.inWholeSeconds), and new backups may share it; "
+        + "run 'warren backup repair \(destination.name)'")
+    return result
+  }
+}

@@ -1,0 +1,72 @@
+package import ClusterModel
+package import ClusterStore
+import ManagerCore
+import Restic
+
+/// Backups of the built and loaded images that services use. They are beside the state, where no worker can write.
+package enum ImageBackups {
+  private static let fileName = "image.tar"
+
+  /// Sorted by name.
+  static func images(for destination: BackupDestination, in view: StoreView) -> [ImageRecord] {
+    let services = view.services.filter { !$0.deleting && ["", $0.spec.project].contains(destination.stack) }
+    return services.compactMap(view.imageRecord(of:)).distinct(by: \.id).sorted(on: \.id)
+  }
+
+  /// Loading other content under the same name makes another subject.
+  static func subject(of image: ImageRecord) -> String {
+    "\(BackupRecord.imagePrefix)\(image.id) \(image.digests.min()?.suffix(12) ?? "")"
+  }
+
+  /// The destinations that have the image.
+  package static func sources(of image: ImageRecord, in view: StoreView) -> [BackupDestination] {
+    view.backupDestinations.sorted(on: \.name).filter {
+      !view.backupRecord(subject(of: image), at: $0.id).snapshotID.isEmpty
+    }
+  }
+
+  /// Saves those that the repository lacks.
+  /// - Parameter rereadsAll: saves the others too.
+  static func save(
+    to destination: BackupDestination, rereadsAll: Bool, _ context: BackupContext
+  ) async throws -> [BackupRecord] {
+    let images = images(for: destination, in: context.store.view)
+    if images.isEmpty { return [] }
+    try await context.store.update { try BackupRecords.alignBackups(in: &$0) }
+    let restic = try context.restic(.cluster, of: destination)
+    let present = Set(try await restic.snapshots().map(\.id))
+    var records: [BackupRecord] = []
+    for image in images {
+      let record = try await context.attempt(subject(of: image), at: destination) { record in
+        if present.contains(record.snapshotID), !rereadsAll { return }
+        let cluster = context.store.view.cluster?.id ?? ""
+        let snapshot = BackupSnapshot(
+          name: image.id.rawValue, kind: .image, cluster: cluster, time: context.store.now())
+        let saved = try await restic.backUp(
+          from: { try await context.exportImage(image, $0) }, named: fileName, as: snapshot)
+        record.snapshotID = saved.id
+        record.sizeBytes = saved.sizeBytes
+      }
+      records.append(record)
+    }
+    return records
+  }
+
+  /// Writes the image's archive.
+  package static func read(
+    _ image: ImageRecord, from destination: BackupDestination, _ context: BackupContext,
+    to write: @escaping ArchiveWriter
+  ) async throws {
+    var snapshot = BackupSnapshot(name: image.id.rawValue, kind: .image, cluster: "", time: .epoch)
+    snapshot.id = context.store.view.backupRecord(subject(of: image), at: destination.id).snapshotID
+    snapshot.top = fileName
+    var restic = try context.restic(.cluster, of: destination)
+    restic.bandwidth = 0
+    try await restic.dump(snapshot, to: write)
+  }
+}
+
+extension BackupRecord {
+  /// `image web:1`, for people.
+  var imageName: String? { subject.hasPrefix(Self.imagePrefix) ? String(subject.dropLast(13)) : nil }
+}

@@ -1,0 +1,86 @@
+import ClusterModel
+package import ClusterStore
+import ManagerCore
+package import WarrenProto
+
+/// What is not protected, each with the command that changes that. A pure function of the store.
+package enum ProtectionGaps {
+  private static let mostOfKind = 50
+  private static let addBackup = "warren backup add NAME REPOSITORY --password-file FILE"
+
+  package static func find(in view: StoreView) -> [Warren_V1_ProtectionGap] {
+    let coverage = BackupCoverage(view)
+    let kinds = [backups(coverage, in: view), paths(coverage, in: view), alerts(in: view)]
+    return kinds.flatMap { $0.prefix(mostOfKind) }
+  }
+
+  private static func backups(_ coverage: BackupCoverage, in view: StoreView) -> [Warren_V1_ProtectionGap] {
+    var uncovered: [String] = []
+    var unsaved: [String] = []
+    var local: [String: [String]] = [:]
+    for entry in coverage.entries where entry.exclusion == nil {
+      let volume = entry.item.volume
+      let destinations = view.backupDestinations.filter { entry.isIn(stack: $0.stack) }.sorted(on: \.name)
+      let isLocal = destinations.allSatisfy { destination in
+        let own = view.backupRecord(volume.id.rawValue, at: destination.id)
+        return (own.succeededAt == nil ? view.backupRecord(BackupRecord.state, at: destination.id) : own).sharesDisk
+      }
+      guard let first = destinations.first else {
+        uncovered.append(volume.backupName)
+        continue
+      }
+      if isLocal { local[first.name, default: []].append(volume.backupName) }
+      if view.lastBackup(of: volume.id) == nil { unsaved.append(volume.backupName) }
+    }
+    var gaps: [Warren_V1_ProtectionGap] = []
+    if !uncovered.isEmpty { gaps.append(gap("no-backup", "", "no backup covers \(uncovered.abridgedList)", addBackup)) }
+    if !unsaved.isEmpty {
+      gaps.append(gap("no-backup-yet", "", "there is no backup yet of \(unsaved.abridgedList)", "warren backup run"))
+    }
+    for (name, volumes) in local.sorted(by: { $0.key < $1.key }) {
+      let summary = "backup \(name) is on the same disk as \(volumes.abridgedList)"
+      gaps.append(gap("backup-on-same-disk", name, summary, "\(addBackup), with a repository elsewhere"))
+    }
+    return gaps
+  }
+
+  private static func paths(_ coverage: BackupCoverage, in view: StoreView) -> [Warren_V1_ProtectionGap] {
+    let saved = coverage.entries.filter { $0.exclusion == nil }.map(\.item.volume)
+    return coverage.entries.compactMap { entry in
+      let record = entry.item.volume
+      guard record.kind == .absolutePath, record.backup ?? entry.inherited == nil,
+        !saved.contains(where: record.isInside)
+      else { return nil }
+      let users = record.lastUsers.compactMap { view.service(named: $0.service) }
+      guard let writer = users.first(where: { $0.spec.task.writtenPaths.contains(record.path) }) else { return nil }
+      let summary = "no backup covers \(record.placeText), which \(writer.spec.name) writes to"
+      let command = "warren volume update \(record.id) --backup, or --no-backup"
+      return gap("path-not-backed-up", record.backupName, summary, command)
+    }
+  }
+
+  private static func alerts(in view: StoreView) -> [Warren_V1_ProtectionGap] {
+    if view.services.isEmpty { return [] }
+    var gaps: [Warren_V1_ProtectionGap] = []
+    if view.alertReceivers.allSatisfy({ $0.format == .heartbeat }) {
+      gaps.append(gap("no-alert", "", "nobody is told when something fails", "warren alert add NAME URL"))
+    }
+    let vital = view.nodes.filter(\.isManager).map(\.id.rawValue).sorted()
+    if vital.count < 3, !view.alertReceivers.contains(where: { $0.format == .heartbeat }) {
+      let summary = "nothing would report the loss of \(vital.joined(separator: " or "))"
+      gaps.append(gap("no-heartbeat", "", summary, "warren alert add NAME URL --heartbeat"))
+    }
+    return gaps
+  }
+
+  private static func gap(
+    _ kind: String, _ subject: String, _ summary: String, _ nextStep: String
+  ) -> Warren_V1_ProtectionGap {
+    .with {
+      $0.kind = kind
+      $0.subject = subject
+      $0.summary = summary.clipped(toBytes: 700)
+      $0.nextStep = nextStep
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import ClusterModel
+
+/// Makes the template of a service one that can affect nothing outside its drill. Pure.
+enum DrillIsolation {
+  /// Those that act only within the container's own namespaces and files.
+  private static let harmlessCapabilities: Set = [
+    "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "IPC_LOCK", "KILL", "MKNOD", "NET_BIND_SERVICE",
+    "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT", "SYS_NICE", "SYS_PTRACE", "SYS_RESOURCE",
+  ]
+  /// Other paths of the system may hold sockets or devices, which a read-only mount does not disable.
+  private static let harmlessSystemPaths = [
+    "/etc/localtime", "/etc/timezone", "/etc/machine-id", "/usr/share/zoneinfo", "/lib/modules",
+  ]
+
+  /// Why a copy of the service cannot be isolated.
+  static func obstacle(to task: TaskSpec) -> String? {
+    let container = task.container
+    let options = container.options
+    if options.isPrivileged { return "it is privileged" }
+    if task.network == .host || options.sharesHostPID || options.sharesHostIPC {
+      return "it uses a namespace of its node"
+    }
+    if !container.devices.isEmpty || !options.deviceCgroupRules.isEmpty { return "it uses devices" }
+    if !options.securityOptions.isEmpty { return "it has security options" }
+    if !options.dockerAPIPaths.isEmpty { return "it uses the Docker API" }
+    if let capability = container.capAdd.first(where: { !harmlessCapabilities.contains($0) }) {
+      return "it has the capability \(capability)"
+    }
+    let system = container.mounts.first { mount in
+      mount.kind == .bind && mount.dataPath == nil
+        && !harmlessSystemPaths.contains(where: mount.source.normalisedPath.isWithin)
+    }
+    return system.map { "it mounts \($0.source)" }
+  }
+
+  /// One replica on this node, with no ports, host names or labels. The caller replaces its mounts and networks.
+  static func copy(of service: ClusterService, named name: String, on node: NodeID) -> ServiceSpec {
+    let original = service.spec
+    var spec = ServiceSpec(name: name, task: original.task)
+    spec.backups = [BackupPolicy.everyTarget: BackupPolicy(.off)]
+    // A service without a check counts as started once it has run this long.
+    spec.update.monitor = .seconds(5)
+    spec.task.placement = Placement()
+    spec.task.placement.constraints = ["node.id==\(node)"]
+    spec.task.ports = []
+    spec.task.pin = false
+    // Some programs, such as RabbitMQ, find their data by their host name.
+    if spec.task.container.hostname.isEmpty {
+      spec.task.container.hostname = "\(original.name.replacing("_", with: "-").prefix(61))-1"
+    }
+    spec.task.container.labels = [:]
+    spec.task.container.stopGrace = .zero
+    spec.task.container.options.preStop = []
+    // Short of memory, the kernel ends the copy before the application.
+    spec.task.container.options.oomScoreAdjust = 1000
+    if spec.task.container.options.pullPolicy == .always { spec.task.container.options.pullPolicy = .missing }
+    return spec
+  }
+}

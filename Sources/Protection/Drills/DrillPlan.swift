@@ -1,0 +1,223 @@
+import ClusterModel
+import ClusterStore
+import DataRules
+import ManagerCore
+import Stacks
+
+/// The copy of a stack that a drill starts, and the snapshots that it starts on. Pure.
+struct DrillPlan: Sendable {
+  struct Service: Sendable {
+    let original: ClusterService
+    let node: NodeID
+    var spec: ServiceSpec
+    /// For people: the mounts that do not have their data.
+    var caveats: [String] = []
+
+    var verifyCommands: [[String]] {
+      original.spec.backups.sorted { $0.key < $1.key }.map(\.value.verify).filter { !$0.isEmpty }.distinct(by: \.self)
+    }
+  }
+
+  struct Volume: Sendable {
+    /// The name of the data that it stands for.
+    let source: String
+    var record: ClusterVolume
+    /// Nil if it starts empty.
+    let snapshot: BackupSnapshot?
+    /// The name of the snapshot's files in the volume; empty if they are the volume.
+    let fileName: String
+  }
+
+  /// A dump cannot replace a database's files. The check of the service finds it here, as the file `dump`.
+  static let dumpDirectory = "/warren-drill"
+
+  private(set) var services: [Service] = []
+  private(set) var volumes: [Volume] = []
+  private(set) var skipped: [Finding] = []
+  private var networks: [String: ClusterNetwork] = [:]
+  private let name: String
+  private let view: StoreView
+  private let snapshots: [VolumeID: BackupSnapshot]
+  /// The records that the destination is meant to have.
+  private let covered: [ClusterVolume]
+
+  private var labels: [String: String] { [ServiceSpec.stackLabel: name, Drill.label: name] }
+
+  /// - Parameter name: of the stack that is the copy.
+  /// - Throws: if data that is meant to be backed up has no snapshot, or nothing would be tested.
+  init(
+    of stack: String, as name: String, from destination: BackupDestination, _ listed: [BackupSnapshot],
+    in view: StoreView
+  ) throws {
+    self.name = name
+    self.view = view
+    covered = BackupCoverage(view).covered(by: destination).map(\.item.volume)
+    let originals = view.services(ofStack: stack).filter { !$0.deleting }
+    let resolver = MountResolver(view)
+    let mounted = originals.flatMap(resolver.data).map(\.record)
+    let needed = covered.filter { record in mounted.contains { $0.id == record.id || $0.isInside(record) } }
+    snapshots = SnapshotChoice(listed, for: RestoreRequest(.stack, name: stack), in: view).snapshots(of: needed)
+    // A service that shares another's network can be copied only after that one.
+    for service in originals.sorted(by: { $0.spec.task.networkOf.count < $1.spec.task.networkOf.count }) {
+      if let reason = obstacle(to: service) {
+        let object = ObjectName(.service, service.spec.name)
+        skipped.append(Finding(.drillSkipped, object, text: "\(service.spec.name) is skipped, because \(reason)"))
+      } else {
+        try add(service, data: resolver.data(of: service))
+      }
+    }
+    guard volumes.contains(where: { $0.snapshot != nil }) else {
+      let reasons = skipped.map(\.text) + ["see: warren backup list"]
+      throw WarrenError(
+        .failedPrecondition, "no service that can be started has data in the backup; \(reasons.joined(separator: "; "))"
+      )
+    }
+    link()
+  }
+
+  static func isMeantToRun(_ service: ClusterService) -> Bool {
+    !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
+  }
+
+  /// Stores the copy. Its volumes must be on their nodes.
+  func create(in transaction: inout StoreTransaction) throws -> [ServiceID] {
+    for network in networks.values { try NetworkRules.create(network, in: &transaction) }
+    for volume in volumes { try VolumeRecords.create(volume.record, in: &transaction) }
+    let ids = try services.map { service in
+      var copy = try ServiceCreation.createService(id: .random(), spec: service.spec, in: &transaction)
+      copy.imageDigests[copy.revision] = service.original.imageDigests[service.original.revision]
+      try transaction.put(copy)
+      return copy.id
+    }
+    try StackRecords.syncStack(name, in: &transaction)
+    return ids
+  }
+
+  private func obstacle(to service: ClusterService) -> String? {
+    let task = service.spec.task
+    if service.spec.schedule != nil { return "it is a scheduled job" }
+    if !Self.isMeantToRun(service) { return "it is stopped" }
+    if !task.networkOf.isEmpty, copyName(of: task.networkOf) == nil {
+      return "it uses the network of \(task.networkOf)"
+    }
+    // Through a directory above it, it would reach the sockets of a running service.
+    let written = Set(view.services.flatMap(\.spec.task.writtenPaths))
+    let above = task.container.mounts.filter(\.readOnly).compactMap(\.dataPath).first { path in
+      !written.contains(where: path.isWithin) && written.contains { $0.isWithin(path) }
+    }
+    return DrillIsolation.obstacle(to: task) ?? above.map { "it reads \($0), in which other services write" }
+  }
+
+  private func copyName(of original: String) -> String? {
+    services.first { $0.original.spec.name.lowercased() == original.lowercased() }?.spec.name
+  }
+
+  private mutating func add(_ original: ClusterService, data: [MountedData]) throws {
+    let spec = original.spec
+    let owner = services.first { $0.original.spec.name.lowercased() == spec.task.networkOf.lowercased() }
+    let running = view.wantedTasks(of: original).sorted(on: \.slot).compactMap(\.nodeID)
+    let homes = data.filter(\.isWritten).compactMap(\.record.nodeID)
+    guard let node = owner?.node ?? running.first(where: view.isReady) ?? homes.first, view.isReady(node) else {
+      throw WarrenError(.failedPrecondition, "the node of \(spec.name) is not up; see: warren service ps \(spec.name)")
+    }
+    let key = spec.name.trimmingPrefix("\(spec.stack ?? "")_").prefix(48)
+    var service = Service(
+      original: original, node: node, spec: DrillIsolation.copy(of: original, named: "\(name)_\(key)", on: node))
+    service.spec.labels = labels
+    service.spec.task.networkOf = owner?.spec.name ?? ""
+    service.spec.task.networks = spec.task.memberships.map { membership in
+      NetworkAttachment(
+        name: network(for: membership.name), aliases: (membership.aliases + [spec.name]).distinct(by: \.self))
+    }
+    service.spec.task.networkAliases = []
+    let local = data.filter { $0.record.nodeID == nil || $0.record.nodeID == node }
+    let ofImage = local.filter { spec.task.container.mount(at: $0.target) == nil }.distinct(by: \.target)
+    service.spec.task.container.mounts = []
+    for mount in spec.task.container.mounts + ofImage.map({ Mount(kind: .volume, target: $0.target) }) {
+      try add(mount, of: local.first { $0.target == mount.target }?.record, to: &service)
+    }
+    services.append(service)
+  }
+
+  private mutating func add(_ mount: Mount, of record: ClusterVolume?, to service: inout Service) throws {
+    let path = mount.dataPath ?? record?.hostPath
+    let isWritten = path.map { path in view.services.flatMap(\.spec.task.writtenPaths).contains(where: path.isWithin) }
+    let saved = savedRecord(for: record, path: path, on: service.node)
+    guard mount.kind == .volume || saved != nil || isWritten == true else {
+      var kept = mount
+      kept.readOnly = kept.readOnly || mount.kind == .bind
+      kept.createsSource = false
+      kept.propagation = ""
+      kept.recursive = ""
+      return service.spec.task.container.mounts.append(kept)
+    }
+    var copy = Mount(kind: .volume, target: mount.target, readOnly: mount.readOnly)
+    copy.noCopy = mount.noCopy || mount.kind == .bind
+    let source = record?.backupName ?? path ?? "\(service.original.spec.name):\(mount.target)"
+    if let saved, let snapshot = snapshots[saved.id], snapshot.kind != .dump {
+      let fileName = saved.hostPath == nil ? "" : "files"
+      let inner = saved.hostPath.flatMap { path?.dropFirst($0.count) } ?? ""
+      copy.source = volume(for: saved.backupName, on: service.node, from: snapshot, as: fileName)
+      copy.subpath = [fileName + inner, mount.subpath].filter { !$0.isEmpty }.joined(separator: "/")
+      return service.spec.task.container.mounts.append(copy)
+    }
+    copy.source = volume(for: source, on: service.node, from: nil)
+    service.spec.task.container.mounts.append(copy)
+    guard let saved else {
+      let isOptedOut = (record?.backup ?? record?.inheritedBackup)?.method == .off
+      if record?.hasData == true, !isOptedOut { service.caveats.append("no backup covers its \(mount.target)") }
+      return
+    }
+    guard let dump = snapshots[saved.id] else {
+      throw WarrenError(.notFound, "\(saved.backupName) has no backup that can be restored; run 'warren backup run'")
+    }
+    guard service.spec.task.container.mount(at: Self.dumpDirectory) == nil else { return }
+    let holder = volume(for: "the dump of \(saved.backupName)", on: service.node, from: dump, as: "dump")
+    service.spec.task.container.mounts.append(
+      Mount(kind: .volume, source: holder, target: Self.dumpDirectory, readOnly: true))
+    if service.verifyCommands.isEmpty {
+      service.caveats.append("its \(mount.target) is empty, and no verify command loads \(Self.dumpDirectory)/dump")
+    }
+  }
+
+  /// The record whose backup has the files of a mount: its own, or that of the outermost directory around it.
+  private func savedRecord(for record: ClusterVolume?, path: String?, on node: NodeID) -> ClusterVolume? {
+    guard let path else { return covered.first { $0.id == record?.id } }
+    let around = covered.filter { $0.nodeID == node && $0.hostPath.map(path.isWithin) == true }
+    return around.min { ($0.hostPath?.count ?? 0, $0.id) < ($1.hostPath?.count ?? 0, $1.id) }
+  }
+
+  /// - Returns: the name of the scratch volume.
+  private mutating func volume(
+    for source: String, on node: NodeID, from snapshot: BackupSnapshot?, as fileName: String = ""
+  ) -> String {
+    if let known = volumes.first(where: { $0.source == source && $0.record.nodeID == node }) {
+      return known.record.name
+    }
+    var record = ClusterVolume(id: .random(), name: "\(name)_\(volumes.count + 1)")
+    record.labels = labels
+    record.nodeID = node
+    record.hasData = snapshot != nil
+    record.backup = BackupPolicy(.off)
+    volumes.append(Volume(source: source, record: record, snapshot: snapshot, fileName: fileName))
+    return record.name
+  }
+
+  private mutating func network(for original: String) -> String {
+    var network = ClusterNetwork(id: .random(), name: "\(name)_\(networks.count + 1)")
+    network.isInternal = true
+    network.labels = labels
+    if networks[original] == nil { networks[original] = network }
+    return networks[original, default: network].name
+  }
+
+  /// Gives the copies the start order of the originals.
+  private mutating func link() {
+    for index in services.indices {
+      for list in [\ServiceSpec.startsAfter, \.startsAfterStart, \.startsAfterCompletion] {
+        let names = services[index].original.spec[keyPath: list].compactMap(copyName)
+        services[index].spec[keyPath: list] = names
+      }
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import ClusterModel
+import NIOConcurrencyHelpers
+
+/// Gives the kept copy of each volume to one backup at a time.
+struct BackupTurns: Sendable {
+  /// An upload to a slow destination may take hours. After this long, another makes a copy of its own.
+  private static let longestWait = Duration.seconds(10)
+  private static let pollInterval = Duration.milliseconds(100)
+
+  private let taken = NIOLockedValueBox<Set<String>>([])
+
+  /// - Parameter body: gets, for each data id, the id under which its copy is to be made.
+  func withCopyIDs<Value>(for ids: Set<String>, _ body: ([String: String]) async throws -> Value) async throws -> Value
+  {
+    var waited = Duration.zero
+    while !take(ids) {
+      guard waited < Self.longestWait else {
+        return try await body(Dictionary(uniqueKeysWithValues: ids.map { ($0, VolumeID.random().rawValue) }))
+      }
+      try await Task.sleep(for: Self.pollInterval)
+      waited += Self.pollInterval
+    }
+    defer { taken.withLockedValue { $0.subtract(ids) } }
+    return try await body(Dictionary(uniqueKeysWithValues: ids.map { ($0, $0) }))
+  }
+
+  private func take(_ ids: Set<String>) -> Bool {
+    taken.withLockedValue { taken in
+      guard taken.isDisjoint(with: ids) else { return false }
+      taken.formUnion(ids)
+      return true
+    }
+  }
+}

@@ -1,0 +1,76 @@
+import ClusterModel
+import Testing
+
+@testable import ClusterStore
+@testable import Protection
+
+@Suite struct DrillPlanTests {
+  private var site = BackupSite()
+
+  init() {
+    site.run("db", ["rows:/rows"])
+    site.save("rows", day: 1)
+  }
+
+  private func plan() throws -> DrillPlan {
+    try DrillPlan(of: "shop", as: "drill-1", from: site.destination, site.snapshots, in: site.view)
+  }
+
+  @Test mutating func theCopyHasNoWayToTheRealDataOrTheOutside() throws {
+    site.run("web", ["/srv/www:/www", "/etc/localtime:/etc/localtime", "/etc/ssl:/ssl:ro", "rows:/rows:ro"]) {
+      $0.task.ports = [PublishedPort(hostPort: 80, containerPort: 80)]
+      $0.task.networks = [NetworkAttachment(name: "proxy", aliases: ["web"], address: IPv4Address("10.9.0.2"))]
+      $0.task.container.labels = ["traefik.enable": "true"]
+      $0.labels["traefik.enable"] = "true"
+      $0.startsAfter = ["shop_db"]
+      $0.mode = .replicated(replicas: 3)
+    }
+    let plan = try plan()
+    let web = try #require(plan.services.first { $0.spec.name == "drill-1_web" })
+    let mounts = web.spec.task.container.mounts
+    #expect(mounts.filter { !$0.readOnly }.allSatisfy { $0.kind == .volume && $0.source.hasPrefix("drill-1_") })
+    #expect(mounts.last?.source == plan.volumes.first { $0.source == "rows" }?.record.name)
+    #expect(web.spec.task.ports.isEmpty && web.spec.task.container.labels.isEmpty && web.spec.labels.count == 2)
+    #expect(web.spec.task.networks.allSatisfy { $0.name.hasPrefix("drill-1_") && $0.address == nil })
+    #expect(web.spec.task.networks.first?.aliases == ["web", "shop_web"])
+    #expect(web.spec.startsAfter == ["drill-1_db"])
+    #expect(web.spec.mode.replicas == 1)
+    #expect(web.caveats == ["no backup covers its /www"])
+  }
+
+  @Test mutating func whatCannotBeIsolatedIsSkipped() throws {
+    site.run("root") { $0.task.container.options.isPrivileged = true }
+    site.run("host") { $0.task.network = .host }
+    site.run("vpn") { $0.task.container.capAdd = ["NET_ADMIN"] }
+    site.run("client") { $0.task.networkOf = "shop_vpn" }
+    site.run("job") { $0.schedule = JobSchedule("0 3 * * *") }
+    site.run("socket", ["/var/run/db.sock:/db.sock:ro"])
+    site.run("writer", ["/srv/run:/run"])
+    site.run("above", ["/srv:/srv:ro"])
+    let plan = try plan()
+    #expect(plan.services.map(\.original.spec.name) == ["shop_db", "shop_writer"])
+    #expect(plan.skipped.count == 7)
+  }
+
+  @Test mutating func aPathInsideASavedOneIsMountedFromIt() throws {
+    site.run("web", ["/srv/www:/www"]) { $0.backups = ["*": BackupPolicy(.copy)] }
+    site.run("reader", ["/srv/www/images:/images:ro"])
+    site.save("/srv/www", day: 2)
+    let plan = try plan()
+    let subpaths = plan.services.flatMap(\.spec.task.container.mounts).map(\.subpath)
+    #expect(subpaths == ["", "files/images", "files"])
+    #expect(plan.volumes.count == 2)
+  }
+
+  @Test mutating func dataWithoutASnapshotFailsTheDrill() {
+    site.run("web", ["files:/files"])
+    #expect(throws: WarrenError.self) { [self] in try plan() }
+  }
+
+  @Test mutating func aDumpProvesNothingWithoutACommandThatLoadsIt() throws {
+    site.save("rows", day: 2) { $0.kind = .dump }
+    let service = try #require(try plan().services.first)
+    #expect(service.spec.task.container.mount(at: DrillPlan.dumpDirectory) != nil)
+    #expect(service.caveats.count == 1)
+  }
+}
