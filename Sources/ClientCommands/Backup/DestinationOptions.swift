@@ -27,7 +27,7 @@ struct DestinationOptions: ParsableArguments {
     help: ArgumentHelp(
       "The most that a node's backups and checks transfer per second, such as 2MiB (default, or 0: no limit).",
       valueName: "size"),
-    transform: ByteSize.parse)
+    transform: ByteSize.parseRate)
   var bandwidth: Int64?
 
   var request: Warren_V1_PutBackupDestinationRequest {

@@ -23,7 +23,7 @@ struct StandbyOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "The most that copies send per second, such as 2MiB (default, or 0: no limit).", valueName: "size"),
-    transform: ByteSize.parse)
+    transform: ByteSize.parseRate)
   var bandwidth: Int64?
   @Flag(help: "End the standby. Its copy goes to the trash.") var noStandby = false
   @Flag(help: "With --no-standby: also while the volume's node is down.") var force = false

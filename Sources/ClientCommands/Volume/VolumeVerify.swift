@@ -36,6 +36,7 @@ struct VolumeVerify: AsyncParsableCommand {
     throw WarrenError(
       .dataLoss,
       "the standby of \(volumes) on node \(last.standbyNodeID) differed in \(result.differenceCount) of its files, "
-        + "and is repaired; check the disks of both nodes, then run this again")
+        + "and now has what the services read; check the disks of both nodes, then run this again; "
+        + "if the volume's own disk has changed a file, its earlier version is in 'warren volume list --deleted'")
   }
 }

@@ -23,7 +23,7 @@ package struct ReplicaStatus: Hashable, Sendable {
   package var isOutOfRoom = false
   /// From the primary.
   package var verification = ReplicaVerification()
-  /// From the primary: the data whose file system is read-only or has shut down.
+  /// From either node: the data whose file system is read-only or has shut down.
   package var unwritableDataIDs: Set<String> = []
 
   package init(group: String) { self.group = group }

@@ -48,6 +48,8 @@ package struct StandbyGroup: Hashable, Sendable, Identifiable {
   /// The first generation after the writers were healthy; nil until then. An earlier copy may show a database that is
   /// only half created, on which it never starts.
   package var readyGeneration: UInt64? = 0
+  /// It became ready while its writers did not run. They may yet have to create their data.
+  package var isReadyAtRest = false
   package var fault: PrimaryFault?
   package var unknown = UnknownFields()
 

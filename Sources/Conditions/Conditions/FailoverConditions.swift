@@ -47,7 +47,7 @@ enum FailoverConditions {
       "not-failed-over", .critical, ConditionSubject("volume", name),
       since: group.fault?.since ?? node?.meta.updatedAt ?? inputs.now,
       summary: "volume \(name) is on node \(group.primary), which \(view.outage(of: group)), "
-        + "and has not failed over: \(isRunning ? "a failover is under way" : obstacle ?? mode)",
+        + (isRunning ? "and is failing over" : "and has not failed over: \(obstacle ?? mode)"),
       nextStep: isRunning
         ? "warren operation list" : "bring the node back, or see what would be lost: warren volume failover \(name)")
     condition.nodes = [group.primary]

@@ -84,6 +84,13 @@ package enum StandbyGuards {
     let groups = view.standbyGroups.filter { $0.move == nil && $0.standbyNode != nil }
     let copied = groups.filter { $0.standbyNode == node }.flatMap(view.volumes(of:))
     for volume in copied where !force { try requireNoLastCopy(of: volume, in: view) }
+    let waiting = groups.filter { $0.formerStandby == node }.flatMap(view.volumes(of:)).map(\.name)
+    guard force || waiting.isEmpty else {
+      throw WarrenError(
+        .failedPrecondition,
+        "node \(node) has the only whole standby of \(waiting.abridgedList); nothing was changed; "
+          + "wait until 'warren status' no longer lists that, or use --force")
+    }
     let own = groups.filter { $0.primary == node }.flatMap(view.volumes(of:)).map(\.name)
     let way = "by themselves with 'auto', or else with 'warren volume failover'; \(StandbyPolicy.lossWarning)"
     var notes = own.isEmpty ? [] : ["but \(own.abridgedList) can fail over, \(way)"]

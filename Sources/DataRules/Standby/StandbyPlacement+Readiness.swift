@@ -2,30 +2,43 @@ package import ClusterModel
 import ClusterStore
 import Orchestration
 
+/// How far the services are that write to a group's data.
+enum WriterState: Comparable {
+  case healthy
+  /// None is starting, but not all have become healthy.
+  case atRest
+  /// It may still be creating the data.
+  case starting(String)
+}
+
 extension StandbyPlacement {
   /// How long a task without a health check has to run before it counts as healthy.
   package static let startupTime = Duration.seconds(10)
 
-  /// A service that writes to the data, and may still be creating it.
   package func startingWriter(now: Timestamp) -> String? {
-    users.first { user in
+    if case .starting(let name) = writerState(now: now) { name } else { nil }
+  }
+
+  func writerState(now: Timestamp) -> WriterState {
+    let states = users.compactMap { user -> WriterState? in
       let service = user.service
-      guard user.uses.contains(where: \.writes), service.dataSlots.contains(user.slot), service.spec.mode.replicas != 0,
-        service.spec.schedule == nil, !service.appliedControl.isStopped, !service.isDormant
-      else { return false }
+      guard user.uses.contains(where: \.writes), service.dataSlots.contains(user.slot), service.spec.schedule == nil
+      else { return nil }
+      if service.spec.mode.replicas == 0 || service.appliedControl.isStopped || service.isDormant { return .atRest }
       let tasks = view.tasks(ofService: service.id).filter {
         $0.slot == user.slot && $0.isMeantToRun && (user.slot > 0 || $0.nodeID == primary)
       }
-      return !tasks.contains { $0.hasStartedUp(now: now) }
-    }?.service.spec.name
+      if tasks.contains(where: { $0.hasStartedUp(now: now) }) { return .healthy }
+      let hasEnded = tasks.contains { $0.status.state.isTerminal || $0.status.isStopped }
+      return hasEnded ? .atRest : .starting(service.spec.name)
+    }
+    return states.max() ?? .atRest
   }
 }
 
 extension ClusterTask {
-  /// One that has ended for good writes no more either.
   fileprivate func hasStartedUp(now: Timestamp) -> Bool {
-    if status.state.isTerminal || status.isStopped { return true }
-    guard status.state == .running else { return false }
+    guard status.state == .running else { return status.state == .complete }
     return status.health.map { $0.state == .healthy } ?? (now - meta.updatedAt >= StandbyPlacement.startupTime)
   }
 }

@@ -57,7 +57,7 @@ package struct StandbyPlanner {
       if !isFit || placement.obstacleToAuto != nil || placement.unfencedTask != nil { group.policy.failover = .manual }
       if view.node(primary)?.obstacleToStandbys != nil { group.policy.failover = .manual }
       if members.contains(where: { old?.members[$0.id] != $0.dataID }) { group.readyGeneration = nil }
-      try store(group, replacing: old, haveWritersStarted: placement.startingWriter(now: now) == nil, in: &transaction)
+      try store(group, replacing: old, writers: placement.writerState(now: now), in: &transaction)
     }
     for group in unmatched { try transaction.remove(group) }
   }
@@ -99,11 +99,13 @@ package struct StandbyPlanner {
   }
 
   private func store(
-    _ group: StandbyGroup, replacing old: StandbyGroup?, haveWritersStarted: Bool = false,
+    _ group: StandbyGroup, replacing old: StandbyGroup?, writers: WriterState? = nil,
     in transaction: inout StoreTransaction
   ) throws {
     var new = group
-    let becomesReady = new.readyGeneration == nil && haveWritersStarted
+    if let writers, new.isReadyAtRest, writers != .atRest { new.readyGeneration = nil }
+    let becomesReady = new.readyGeneration == nil && (writers == .healthy || writers == .atRest)
+    if new.readyGeneration == nil { new.isReadyAtRest = writers == .atRest }
     if let old, new.primary != old.primary {
       new.beginEpoch(after: old)
     } else if let old, new.standbyNode != old.standbyNode {

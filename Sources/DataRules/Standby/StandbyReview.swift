@@ -35,7 +35,11 @@ enum StandbyReview {
     if let lack = placement.lackOfNode(for: policy, isLasting: false) {
       texts.append("no node can take over \(placement.title): \(lack)")
     }
-    if let node = view.onlyManager, node.isWorker, [node.id, nil].contains(placement.primary) {
+    // Of a standby that exists, `status` says whether a backup knows it.
+    let isNew = placement.records.allSatisfy { view.standbyGroup(of: $0.id)?.standbyNode == nil }
+    if let node = view.onlyManager, node.isWorker, isNew || view.backupDestinations.isEmpty,
+      [node.id, nil].contains(placement.primary)
+    {
       texts.append(
         "if \(placement.title) is lost with node \(node.id), the only manager, its standby can be used only with a "
           + "backup of the cluster's state that is made from now on; see 'warren backup add' and 'warren backup run'")

@@ -5,6 +5,11 @@ package enum ByteSize {
     "ki": 1, "mi": 2, "gi": 3, "ti": 4,
   ]
 
+  /// Bytes per second, with or without `/s`.
+  package static func parseRate(_ text: String) throws -> Int64 {
+    try parse(text.hasSuffix("/s") ? String(text.dropLast(2)) : text)
+  }
+
   package static func parse(_ text: String) throws -> Int64 {
     let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
     let unit = text.dropFirst(number.count).trimmingPrefix(" ").lowercased()

@@ -10,6 +10,7 @@ package struct ReplicaReport: Sendable {
   var formerReplica: Replica?
   /// Nil until the primary has answered this leader.
   var unwritableDataIDs: Set<String>?
+  var isStandbyUnwritable = false
   package var verification = ReplicaVerification()
   var isOutOfRoom = false
   /// Why the last copy failed. It may quote rsync.
@@ -87,6 +88,7 @@ package final class ReplicaMonitor: Sendable {
         } else if node == entry.standbyNode {
           entry.report.replica = status?.replica
           entry.report.hasAnswered = true
+          entry.report.isStandbyUnwritable = status?.unwritableDataIDs.isEmpty == false
           entry.asked = asked
         }
         entries[id] = entry

@@ -95,6 +95,7 @@ package struct StandbyStatus {
     guard let node = group.standbyNode.flatMap(view.node), node.state == .ready, node.id != placement.primary else {
       return nil
     }
+    if report?.isStandbyUnwritable == true { return "the disk of node \(node.id) takes no writes" }
     if let obstacle = placement.obstacle(on: node.id) ?? placement.shortage(on: node) { return obstacle }
     if report?.imageProblem.isEmpty == false { return "node \(node.id) cannot get an image of its services" }
     if wantsAuto, let replica, !replica.isFenced || replica.generation != group.generation {

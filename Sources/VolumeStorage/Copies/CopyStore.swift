@@ -66,12 +66,17 @@ package final class CopyStore: Sendable {
   /// Whether the data's file system is read-only or has shut down. It writes nothing. False if that is not known.
   package func isUnwritable(_ id: String, hostPath: String?) async -> Bool {
     guard let path = hostPath ?? dataPath(of: id) else { return false }
+    return await isUnwritable(path, ownFile: hostPath == nil ? "\(path)/../name" : nil)
+  }
+
+  /// - Parameter ownFile: a file of Warren's on the same file system.
+  func isUnwritable(_ path: String, ownFile: String?) async -> Bool {
     let isUnwritable = try? await lookups.run("writes to \(path)", path) {
       let isRefused = { (result: Int) in result < 0 && (errno == EROFS || errno == EIO) }
       // After an error, ext4 no longer sets the read-only flag since Linux 6.6. It fails these other calls instead.
       if isRefused(Int(access(path, W_OK))) || isRefused(getxattr(path, "user.warren", nil, 0)) { return true }
-      guard hostPath == nil else { return false }
-      let file = open("\(path)/../name", O_WRONLY | O_CLOEXEC)
+      guard let ownFile else { return false }
+      let file = open(ownFile, O_WRONLY | O_CLOEXEC)
       defer { close(file) }
       return isRefused(Int(file))
     }

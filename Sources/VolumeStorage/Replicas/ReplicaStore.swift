@@ -1,6 +1,6 @@
 package import ClusterModel
 import FileCopy
-import Foundation
+package import Foundation
 import Synchronization
 import SystemPackage
 
@@ -75,6 +75,28 @@ package final class ReplicaStore: Sendable {
         if let file = try? file(of: group, suffix) { unlink(file) }
       }
     }
+  }
+
+  /// Whether the file system of a replica is read-only or has shut down, so that it could not be promoted.
+  package func isUnwritable(replicaOf group: String) async -> Bool {
+    guard let directory = try? directory(of: group) else { return false }
+    return await copies.isUnwritable(directory.path, ownFile: directory.manifestFile)
+  }
+
+  /// Moves files of a point-in-time copy to the trash, as `NAME-differed`, before the next pass would overwrite them.
+  package func keep(_ entries: [Data], of copy: OriginalData) async throws {
+    var record = VolumeCopy(dataID: VolumeID.random().rawValue, name: "\(copy.name.pathNames.last ?? "")-differed")
+    record.deletedAt = NodeTime.now.date
+    try await directories.make(record.dataID, name: record.name) { data in
+      for entry in entries {
+        let name = String(decoding: entry.dropFirst(MirrorPass.topName.count), as: UTF8.self)
+        guard fileType(of: copy.path + name) == S_IFREG else { continue }
+        let target = FilePath(data + (name.isEmpty ? "/file" : name))
+        try createDirectories(target.removingLastComponent().string, mode: 0o700)
+        try checked(rename(copy.path + name, target.string))
+      }
+    }
+    try await directories.trash.add(record)
   }
 
   /// For the errors of system calls, which the types of this store pass on as they are.

@@ -37,27 +37,34 @@ package struct DigestRequest: Codable, Sendable {
   /// - Parameters:
   ///   - digests: of the copy.
   ///   - isAtRest: the original has no writers. Otherwise only the entries that have not changed since are compared.
-  /// - Returns: the paths that differ.
+  /// - Returns: the paths that differ, and those that differ only on the original's disk, and not in its page cache.
   package func differences(
     between copy: OriginalData, with digests: [Data], and original: OriginalData, isAtRest: Bool
-  ) async throws -> [Data] {
+  ) async throws -> (differing: [Data], onlyOnDisk: [Data]) {
     try await run { digester in
+      let cached = digester.readingCache
       let file = CopyIndex.file(ofCopyAt: copy.path)
       var index = CopyIndex(file: file)
       var copies = TreeEntries(try copy.open())
       var originals = TreeEntries(try original.open())
-      let differing = try zip(paths, digests).filter { path, digest in
+      var differing: [Data] = []
+      var onlyOnDisk: [Data] = []
+      for (path, digest) in zip(paths, digests) {
         let inode = try copies.entry(at: path).map { try FileStamp($0).inode }
         let entry = try originals.entry(at: path)
         let isCurrent = {
           try isAtRest || entry.map { try FileStamp($0).version == index.versions[inode ?? 0] } == true
         }
-        guard try isCurrent(), try entry.map(digester.digest) ?? Data() != digest, try isCurrent() else { return false }
-        index.versions[inode ?? 0] = nil
-        return true
+        guard try isCurrent(), try entry.map(digester.digest) ?? Data() != digest, try isCurrent() else { continue }
+        if readsDisk, try entry.map(cached.digest) == digest {
+          onlyOnDisk.append(path)
+        } else {
+          index.versions[inode ?? 0] = nil
+          differing.append(path)
+        }
       }
       if !differing.isEmpty { try index.write(to: file) }
-      return differing.map(\.0)
+      return (differing, onlyOnDisk)
     }
   }
 

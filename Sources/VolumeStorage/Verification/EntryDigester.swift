@@ -35,6 +35,9 @@ final class EntryDigester {
 
   deinit { buffer.deallocate() }
 
+  /// One that sees what a service would read.
+  var readingCache: EntryDigester { EntryDigester(key: key, readsDisk: false, cancellation: cancellation) }
+
   /// Times and extended attributes are left out, because file systems differ in what they keep of those.
   func digest(of entry: Inode) throws -> Data {
     try cancellation.check()

@@ -42,6 +42,7 @@ extension StandbyGroup {
     if wire.hasFormerStandbyNodeID { formerStandby = NodeID(wire.formerStandbyNodeID) }
     for (volume, dataID) in wire.formerMembers { formerMembers[VolumeID(volume)] = dataID }
     readyGeneration = wire.awaitsWriters ? nil : wire.readyGeneration
+    isReadyAtRest = wire.readyAtRest
     fault = PrimaryFault(wire: wire.fault)
     unknown = UnknownFields(of: wire)
   }
@@ -64,6 +65,7 @@ extension StandbyGroup {
       for (volume, dataID) in formerMembers { $0.formerMembers[volume.rawValue] = dataID }
       $0.awaitsWriters = readyGeneration == nil
       $0.readyGeneration = readyGeneration ?? 0
+      $0.readyAtRest = isReadyAtRest
       if let fault { $0.fault = fault.wire }
       $0.restore(unknown)
     }

@@ -594,6 +594,12 @@ package nonisolated struct Warren_V1_StandbyGroup: @unchecked Sendable {
   /// Clears the value of `fault`. Subsequent reads from it will return its default value.
   package mutating func clearFault() {_uniqueStorage()._fault = nil}
 
+  /// it became ready while no writer ran, and waits again when one starts
+  package var readyAtRest: Bool {
+    get {_storage._readyAtRest}
+    set {_uniqueStorage()._readyAtRest = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2048,7 +2054,7 @@ nonisolated extension Warren_V1_Volume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StandbyGroup"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}members\0\u{1}policy\0\u{3}primary_node_id\0\u{3}standby_node_id\0\u{1}epoch\0\u{1}generation\0\u{3}sealed_key\0\u{3}promotion_id\0\u{3}last_failover\0\u{3}move_id\0\u{3}former_standby_node_id\0\u{3}former_members\0\u{3}awaits_writers\0\u{3}ready_generation\0\u{1}fault\0\u{3}ready_at_rest\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2068,6 +2074,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
     var _awaitsWriters: Bool = false
     var _readyGeneration: UInt64 = 0
     var _fault: Warren_V1_PrimaryFault? = nil
+    var _readyAtRest: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2095,6 +2102,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       _awaitsWriters = source._awaitsWriters
       _readyGeneration = source._readyGeneration
       _fault = source._fault
+      _readyAtRest = source._readyAtRest
     }
   }
 
@@ -2130,6 +2138,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsWriters) }()
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._readyGeneration) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._fault) }()
+        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._readyAtRest) }()
         default: break
         }
       }
@@ -2193,6 +2202,9 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._fault {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
+      if _storage._readyAtRest != false {
+        try visitor.visitSingularBoolField(value: _storage._readyAtRest, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2219,6 +2231,7 @@ nonisolated extension Warren_V1_StandbyGroup: SwiftProtobuf.Message, SwiftProtob
         if _storage._awaitsWriters != rhs_storage._awaitsWriters {return false}
         if _storage._readyGeneration != rhs_storage._readyGeneration {return false}
         if _storage._fault != rhs_storage._fault {return false}
+        if _storage._readyAtRest != rhs_storage._readyAtRest {return false}
         return true
       }
       if !storagesAreEqual {return false}

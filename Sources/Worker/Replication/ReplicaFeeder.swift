@@ -68,6 +68,8 @@ actor ReplicaFeeder {
         ?? Group(
           plan: plan, status: ReplicaStatus(group: id),
           verification: store.verificationLog(of: id, subject: plan.replicaName))
+      // rsync keeps the limit that it was started with.
+      if plan.policy.bandwidth != group.plan.policy.bandwidth { jobs.preempt(id) }
       if plan.needsCopy(after: group.plan) { group.schedule = ReplicationSchedule() }
       group.plan = plan
       groups[id] = group
@@ -228,6 +230,7 @@ actor ReplicaFeeder {
       let outcome = try await sender.send(method)
       groups[plan.id]?.sizeBytes = outcome.sizeBytes
       if case .copy = method { groups[plan.id]?.hasLocalCopy = true }
+      if !outcome.namesOnlyOnDisk.isEmpty { await record(in: plan) { $0.noteDifferences(outcome.namesOnlyOnDisk) } }
       if let slice = options.slice, outcome.isChecked { await record(in: plan) { $0.noteEqual(slice) } }
       groups[plan.id]?.wasSentLive = method == .live || method == .stopped
       groups[plan.id]?.status.frozenFor = outcome.frozenFor

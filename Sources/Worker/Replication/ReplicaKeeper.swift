@@ -10,6 +10,8 @@ actor ReplicaKeeper {
   /// Those that name this node as the standby's, or as its former one.
   private var plans: [String: StandbyPlan] = [:]
   private var connections: [String: AsyncStream<PeerConnection>.Continuation] = [:]
+  /// The groups whose replica is on a file system that takes no writes.
+  private var unwritable: Set<String> = []
 
   init(store: ReplicaStore, logger: Logger) {
     self.store = store
@@ -22,11 +24,18 @@ actor ReplicaKeeper {
   }
 
   func statuses() -> [ReplicaStatus] {
-    plans.keys.map { id in
+    plans.map { id, plan in
       var status = ReplicaStatus(group: id)
+      if unwritable.contains(id) { status.unwritableDataIDs = plan.dataIDs }
       status.replica = try? store.directory(of: id).replica(at: .now)
       return status
     }
+  }
+
+  func checkDisks() async {
+    var found: Set<String> = []
+    for id in plans.keys where await store.isUnwritable(replicaOf: id) { found.insert(id) }
+    unwritable = found
   }
 
   func promote(_ promotion: ReplicaPromotion) async throws -> Replica {

@@ -22,6 +22,8 @@ struct ReplicaSender: Sendable {
     var sizeBytes: Int64 = 0
     /// False when the receiver is too old to compute digests.
     var isChecked = false
+    /// See `ReplicaCheck.Difference`.
+    var namesOnlyOnDisk: [String] = []
   }
 
   /// The point-in-time copy needs a longer freeze or more room. Nothing was sent.
@@ -67,7 +69,9 @@ struct ReplicaSender: Sendable {
       guard case .ready(let token, let checks) = answer else { throw ReplicationMessage.unexpected }
       let originals = try await locate()
       let behindCopies = method == .live || method == .stopped ? [:] : originals
-      let check = checks == true ? ReplicaCheck(link: link, originals: behindCopies, isAtRest: options.isFinal) : nil
+      let check =
+        checks == true
+        ? ReplicaCheck(link: link, store: store, originals: behindCopies, isAtRest: options.isFinal) : nil
       let session = Session(link: link, token: token, isFenced: isFenced, check: check)
       guard case .copy(let maxFreeze) = method else { return try await send(originals, method, session) }
       return try await withCopy(of: originals, maxFreeze: maxFreeze) { try await send($0, method, session) }
@@ -162,7 +166,8 @@ struct ReplicaSender: Sendable {
     if !isUnchanged { try await store.save(SentIndex(fingerprints, token: next), of: plan.id) }
     return Outcome(
       isFenced: session.isFenced, changedBytes: changed.isEmpty ? nil : total,
-      sizeBytes: scans.values.map(\.allocatedBytes).reduce(0, &+), isChecked: session.check != nil)
+      sizeBytes: scans.values.map(\.allocatedBytes).reduce(0, &+), isChecked: session.check != nil,
+      namesOnlyOnDisk: difference.namesOnlyOnDisk)
   }
 
   private func compare(

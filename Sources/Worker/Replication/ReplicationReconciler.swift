@@ -91,6 +91,7 @@ package actor ReplicationReconciler: NodeReconciler, ReplicaOperations {
     if NodeTime.now.uptime >= nextDiskCheck {
       nextDiskCheck = NodeTime.now.uptime + Self.diskCheckInterval
       await feeder.checkDisks()
+      await keeper.checkDisks()
     }
     await giveWay(toBytes: 0)
   }

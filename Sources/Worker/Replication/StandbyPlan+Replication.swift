@@ -5,7 +5,7 @@ extension StandbyPlan {
   var dataIDs: Set<String> { Set(volumes.map(\.dataID)) }
 
   /// Changes with the replica that the primary sends to.
-  var replicaName: String { "\(epoch) \(standbyNode ?? "")" }
+  var replicaName: String { "\(epoch) \(standbyNode ?? "") \(dataIDs.sorted().joined(separator: " "))" }
 
   /// By data id: what the standby's node may have of each member from before the primary changed.
   var seeds: [String: ReplicaSeed] {

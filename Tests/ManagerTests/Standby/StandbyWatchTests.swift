@@ -24,6 +24,22 @@ struct StandbyWatchTests {
     #expect(world.conditions.isEmpty)
   }
 
+  @Test func norIsOneFromWhileAWriterThatWasNeverHealthyWasStopped() throws {
+    func stop(_ isStopped: Bool) throws {
+      var service = try #require(site.view.service(named: "db"))
+      service.spec.mode = .replicated(replicas: isStopped ? 0 : 1)
+      try site.update { try $0.put(service) }
+      try world.pass(.seconds(4))
+    }
+    try stop(true)
+    let atRest = try #require(world.group?.readyGeneration)
+    try stop(false)
+    #expect(world.group?.readyGeneration == nil)
+    try world.pass(.seconds(30))
+    #expect(try #require(world.group?.readyGeneration) > atRest)
+    #expect(world.group?.isReadyAtRest == false)
+  }
+
   @Test func aFailoverToSuchACopyWarns() throws {
     try world.pass(.seconds(16))
     try site.node("n1") { $0.state = .down }

@@ -55,6 +55,6 @@ rm "$(largest_pack "$FLEET/sftp/volumes")"
 own_repair() { on h1 restic --no-cache --password-file "$FLEET/password" -r "$FLEET/sftp/volumes" repair "$@"; }
 check "restic's own repair of the index" own_repair index
 check "and of the snapshots" own_repair snapshots --forget
-check "leaves none that is restored" refuses 1 'accept-rewritten' api backup restore rows --yes
+check "leaves none that is restored" refuses 3 'accept-rewritten' api backup restore rows --yes
 find "$FLEET/sftp" -mindepth 1 -delete
 check "an emptied server is not taken for a disk" refuses 1 'if it was emptied' api backup run rows

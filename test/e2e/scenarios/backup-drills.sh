@@ -25,7 +25,7 @@ volumes:
   rows:
     x-warren:
       backup:
-        verify: psql -U postgres -qAtc "select count(*) from orders" | grep -x 100000'
+        verify: psql -U postgres -qAtc "select 1 / (count(*) = 100000)::int from orders"'
 check "a stack" api stack deploy -c /srv/shop/compose.yaml shop --timeout 5m
 check "with rows" sql 'create table orders as select md5(n::text) from generate_series(1, 100000) n; checkpoint'
 check "an alert" api alert add phone http://store:8000/json/hook --after 0s

@@ -22,13 +22,13 @@ put h1 shop/compose.yaml 'services:
       backup:
         verify: >-
           grep saved /files/marker && echo drill >/rows/marker && echo drill >/files/marker &&
-          busybox wget -q -T 5 -O - http://db/ && ! busybox wget -q -T 1 -O - http://$$(cat /rows/node):8000/
+          busybox wget -q -O - http://db/ && ! busybox timeout 2 busybox wget -q -O - http://$$(cat /rows/node):8000/
   agent: {image: "web:demo", privileged: true, stop_grace_period: 0s}
 volumes:
   rows:'
 check "a stack" api stack deploy -c /srv/shop/compose.yaml shop
 node=$(on h1 ip -j -4 address show eth0 | jq -r '.[0].addr_info[0].local')
-check "which reaches its node's port" run shop_db "busybox wget -q -T 5 -O - http://$node:8000/"
+check "which reaches its node's port" run shop_db "busybox wget -q -O - http://$node:8000/"
 run shop_db "echo saved | busybox tee /rows/marker /files/marker && echo $node >/rows/node &&
   busybox head -c 300000 /dev/urandom >/rows/table" >/dev/null
 check "status lists the gaps" eventually 20 has_gaps 'no-alert no-backup no-heartbeat'

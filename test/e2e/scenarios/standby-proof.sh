@@ -60,6 +60,17 @@ for stage in "h2 $volumes/$rows.copy" "h3 $replica/incoming/$rows" "h3 $replica/
   check "the repair is proven" api volume verify rows
 done
 
+table=$volumes/$rows/data/table
+good=$(run db 'busybox md5sum </rows/table')
+check "a byte rots in the volume itself" rot h2 "$table"
+check "verify fails" not tell api volume verify rows
+check "and names that disk" told "rows/table .on the volume's own disk"
+on h2 dd if="$table" iflag=nocache count=0 status=none
+check "once the service reads it too" not api volume verify rows
+check "the earlier version is in the trash" equal \
+  "$(on h2 sh -c 'md5sum <"$(dirname "$(grep -lx rows-differed "$0"/*.trash/name)")/data/table"' $volumes)" "$good"
+check "and the copies go on" api volume verify rows
+
 sum=$(run db 'busybox md5sum /rows/table')
 check "a byte rots before a switchover" rot h3 "$replica/incoming/$rows/data/table"
 sent_by_h3() { on h3 ip -s -j link show eth0 | jq '.[0].stats64.tx.bytes'; }
@@ -69,4 +80,6 @@ on h3 sh -c 'dd if="$0" iflag=nocache count=0' "$volumes/$(volume rows .dataId)/
 check "loses nothing" prints db 'busybox md5sum /rows/table' "$sum"
 check "the old node is the standby" eventually 60 has_standby rows h2
 check "without getting the data again" test $(($(sent_by_h3) - before)) -lt 2000000
+check "the standby's disk fails" on h2 mount -o remount,abort "$volumes"
+check "status says so" eventually 30 has_condition standby-unusable 'takes no writes'
 fleet_down
