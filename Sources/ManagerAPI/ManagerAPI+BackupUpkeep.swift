@@ -29,7 +29,8 @@ extension ManagerAPI {
   package func repairBackups(
     request: Warren_V1_RepairBackupsRequest, response: RPCWriter<Warren_V1_BackupProgress>, context: ServerContext
   ) async throws {
-    let destination = try await viewWithoutReaders().findBackupDestination(request.destination)
+    let destination = try await currentView().findBackupDestination(request.destination)
+    _ = try await viewWithoutReaders()
     let name = destination.name
     try await context.whileConnected {
       let repair = BackupRepair(destination, try backupContext()) { try await response.write($0.wire(at: name)) }

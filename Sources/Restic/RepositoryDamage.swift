@@ -15,6 +15,7 @@ package struct RepositoryDamage: Error, CustomStringConvertible {
   private static let phrases = [
     "repository contains errors", "error loading index", "ciphertext verification failed", "invalid data returned",
     "unknown blob", "not found in repository", "not found in index", "error for tree", "pack id does not match",
+    "readfull: eof", "readfull: unexpected eof",
   ]
 
   var isFound: Bool { firstLine != nil }

@@ -122,7 +122,7 @@ struct ResticMessages {
       return WarrenError(.notFound, "there is no repository at \(repository); \(advice)")
     }
     guard damage.isFound else { return nil }
-    return WarrenError(.dataLoss, "\(repository) is damaged; run 'warren backup repair'", cause: damage)
+    return WarrenError(.dataLoss, "\(repository) is damaged; run 'warren backup repair DESTINATION'", cause: damage)
   }
 
   private func line(with phrases: String...) -> String? {

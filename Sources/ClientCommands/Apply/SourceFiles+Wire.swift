@@ -8,6 +8,8 @@ extension SourceFiles {
   var wire: Warren_V1_ProjectFiles {
     var message = Warren_V1_ProjectFiles()
     message.composeFiles = composeFiles.prefix(32).map(name)
+    message.envFiles = environmentFiles.prefix(32).map(name)
+    message.profiles = Array(profiles.prefix(32))
     var room = ClusterStack.mostFileBytes
     for (path, data) in files {
       let size = data.count + path.utf8.count + 16

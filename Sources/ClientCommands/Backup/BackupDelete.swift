@@ -18,10 +18,14 @@ struct BackupDelete: AsyncParsableCommand {
       $0.name = name
       $0.requestID = newRequestID()
     }
+    let before = try await options.withClient { try await $0.backups(options.callOptions) }
     let answer = try await options.call(needing: .safeguards) {
       try await $0.deleteBackupDestination(request, options: $1)
     }
     let text = "✓ Backup destination deleted: \(name)\n  Its snapshots stay; add the repository again to use them.\n"
     try format.print(answer, id: name, text: text)
+    if before.contains(where: { $0.destination.name == name && $0.check.hasDamage }) {
+      Terminal.warn("its repository is damaged; if you add it again, run 'warren backup repair' before you rely on it")
+    }
   }
 }

@@ -51,12 +51,11 @@ struct BackupDrill: AsyncParsableCommand {
   private static func lines(of operation: ClusterOperation) -> [String] {
     let details = operation.findings.map { "  \($0.kind == .created ? "backup of " : "")\($0.text)" }
     guard operation.state == .succeeded, let drill = operation.drill else {
-      return ["✗ Drill failed: \(operation.subject)"] + details
+      return ["✗ Drill \(operation.state == .cancelled ? "cancelled" : "failed"): \(operation.subject)"] + details
         + [operation.failure.map { "  \($0.message)" }].compactMap(\.self)
     }
-    let isProven = operation.findings.contains { $0.kind == .drillHealthy }
     let times = [drill.restoreTime, drill.startTime].map { DurationText.format(max($0 ?? .zero, .seconds(1))) }
-    let verdict = isProven ? "Drill passed" : "Drill started, with nothing to check"
-    return ["✓ \(verdict): \(operation.subject)", "  restored in \(times[0]), started in \(times[1])"] + details
+    let verdict = operation.hasUntestedData ? "! Drill passed only in part" : "✓ Drill passed"
+    return ["\(verdict): \(operation.subject)", "  restored in \(times[0]), started in \(times[1])"] + details
   }
 }

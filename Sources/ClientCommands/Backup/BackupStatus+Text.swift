@@ -26,7 +26,8 @@ extension Warren_V1_BackupStatus {
       "Verify: \(verification)", "Drill: \(destination.drillSchedule.isEmpty ? "never" : destination.drillSchedule)",
     ]
     lines += drills.filter { $0.state != "pending" }.map {
-      "  \($0.stack): \($0.state == "ok" ? "passed" : "failed") \(TimeText.age(of: $0.record.attemptedAt)) ago"
+      let verdict = $0.state != "ok" ? "failed" : $0.record.incomplete ? "passed only in part" : "passed"
+      return "  \($0.stack): \(verdict) \(TimeText.age(of: $0.record.attemptedAt)) ago"
     }
     if destination.bandwidth > 0 { lines.append("Bandwidth: \(ByteCount.text(destination.bandwidth)) per second") }
     if destination.repository.hasPrefix("rest:") {

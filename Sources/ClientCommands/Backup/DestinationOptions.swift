@@ -19,7 +19,7 @@ struct DestinationOptions: ParsableArguments {
     help: ArgumentHelp(
       "Read all data back within this time, a part each day, or never (default: 30d). Cloud storage may charge for it.",
       valueName: "duration"),
-    transform: { $0 == "never" ? Duration.zero : try DurationText.parse($0) })
+    transform: Self.period)
   var verifyEvery: Duration?
   @Option(help: ArgumentHelp("When to run 'warren backup drill' for each stack (default: never).", valueName: "cron"))
   var drill: String?
@@ -41,5 +41,14 @@ struct DestinationOptions: ParsableArguments {
       if let drill { $0.drillSchedule = drill == "never" ? "" : drill }
       if let bandwidth { $0.bandwidth = bandwidth }
     }
+  }
+
+  /// A bare number would be seconds, and download everything twice a minute.
+  private static func period(_ text: String) throws -> Duration {
+    if text == "never" { return .zero }
+    guard text.last?.isLetter == true, let period = try? DurationText.parse(text) else {
+      throw ValueError("'\(text)' is not a period; use for example 30d, or never")
+    }
+    return period
   }
 }

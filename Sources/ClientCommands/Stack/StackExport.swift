@@ -30,7 +30,7 @@ struct StackExport: AsyncParsableCommand {
     }
     let files = answer.files.files
     try write(files)
-    let arguments = answer.files.composeFiles.map { "-c \(Self.place(of: $0))" }.joined(separator: " ")
+    let arguments = Self.arguments(for: answer.files)
     let text =
       (["✓ Stack exported: \(name), to \(directory)"] + files.map { "  \(Self.place(of: $0.path))" }
       + ["To deploy it from there: warren stack deploy \(arguments) \(name)"])
@@ -49,6 +49,15 @@ struct StackExport: AsyncParsableCommand {
       texts.append("the stack has changed since these files were deployed; see: warren stack history \(name)")
     }
     return texts
+  }
+
+  /// For a shell. The names come from whoever deployed the stack.
+  private static func arguments(for files: Warren_V1_ProjectFiles) -> String {
+    let words =
+      files.composeFiles.flatMap { ["-c", place(of: $0)] } + files.envFiles.flatMap { ["--env-file", place(of: $0)] }
+      + files.profiles.flatMap { ["--profile", $0] }
+    return words.map { $0.wholeMatch(of: /[\w.\/-]+/) == nil ? "'\($0.replacing("'", with: "'\\''"))'" : $0 }
+      .joined(separator: " ")
   }
 
   private static func place(of path: String) -> String { path.hasPrefix("/") ? outside + path : path }

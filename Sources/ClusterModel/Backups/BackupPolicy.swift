@@ -16,6 +16,8 @@ package struct BackupPolicy: Hashable, Sendable {
   package var command: [String]
   /// The user's check of restored data, which a drill runs. Empty for none.
   package var verify: [String] = []
+  /// Only `verify` is stated, so the method is that of the next policy in line.
+  package var isVerifyOnly = false
 
   package init(_ method: Method, command: [String] = []) {
     self.method = method
@@ -25,6 +27,9 @@ package struct BackupPolicy: Hashable, Sendable {
   package init(shellCommand: String) {
     self.init(.command, command: shellCommand.allSatisfy(\.isWhitespace) ? [] : ["/bin/sh", "-c", shellCommand])
   }
+
+  /// Nil if it does not decide how the data is backed up.
+  package var ifItHasMethod: BackupPolicy? { isVerifyOnly ? nil : self }
 
   package func validate() throws(WarrenError) {
     if verify.contains(where: \.hasNUL) || verify.joined(separator: " ").utf8.count > 4096 {

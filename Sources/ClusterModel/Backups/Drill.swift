@@ -18,3 +18,8 @@ package struct Drill: Hashable, Sendable {
     labels[label].flatMap { $0 == labels[ServiceSpec.stackLabel] ? $0 : nil }
   }
 }
+
+extension ClusterOperation {
+  /// Of a drill: some of the stack's backups were not under a service that has a check.
+  package var hasUntestedData: Bool { findings.contains { $0.kind == .drillSkipped && $0.object.kind == .volume } }
+}

@@ -73,7 +73,7 @@ function protection(name, services) {
     return [[
       destination.name, cell(failed?.state, oldest),
       cell(check.damage ? 'damaged' : check.error && 'failed', check.succeededAt),
-      cell(drill?.reason && 'failed', drill?.record?.succeededAt),
+      cell(drill?.reason ? 'failed' : drill?.record?.incomplete && 'in part', drill?.record?.succeededAt),
     ]];
   });
   const names = services.map((service) => service.spec.name);

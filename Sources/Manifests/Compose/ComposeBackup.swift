@@ -16,6 +16,7 @@ enum ComposeBackup {
     try value.requireKeys(among: ["live", "command", "verify"])
     var policy = try method(value)
     guard let verify = try value.field("verify") else { return policy }
+    policy.isVerifyOnly = try value.field("live") == nil && value.field("command") == nil
     policy.verify = try verify.isList ? verify.texts() : BackupPolicy(shellCommand: verify.text()).command
     if policy.verify.first?.isEmpty != false { throw verify.error("it is empty; give a command, or leave the key out") }
     do { try policy.validate() } catch { throw verify.error(error.message) }
@@ -40,7 +41,7 @@ extension ComposeService {
     guard let value = try service.entriesByKey()["x-warren"]?.value.field(ComposeBackup.key) else { return }
     let policy = try ComposeBackup.policy(value)
     spec.backups[BackupPolicy.everyTarget] = policy
-    let affected = volumes.filter { $0.backup == nil && $0.mount.kind != .tmpfs && !$0.mount.readOnly }
+    let affected = volumes.filter { $0.backup?.ifItHasMethod == nil && $0.mount.kind != .tmpfs && !$0.mount.readOnly }
     guard policy.method == .command, affected.count > 1 else { return }
     let targets = affected.map(\.mount.target).joined(separator: ", ")
     reading.note(value, "replaces the files of \(targets) in backups; to replace only one, set it on that volume")

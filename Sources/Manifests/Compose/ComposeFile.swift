@@ -54,6 +54,7 @@ struct ComposeFile {
   /// Adds its services, and what they use, to the reading's set.
   func declare() throws {
     let all = try checkedServices()
+    reading.set.sourceFiles.profiles = profiles.sorted()
     let resources = ComposeResources(root, reading)
     var services: [ComposeService] = []
     for entry in all {

@@ -23,7 +23,10 @@ struct ComposeVolume {
     switch mount.kind {
     case .volume:
       mount.propagation = ""
-      backup = try backup ?? resources.backup(ofVolume: mount.source)
+      if backup?.ifItHasMethod == nil, var ofVolume = try resources.backup(ofVolume: mount.source) {
+        ofVolume.verify = backup?.verify ?? ofVolume.verify
+        backup = ofVolume
+      }
       declared = try declared ?? resources.standby(ofVolume: mount.source)
       if !mount.source.isEmpty { mount.source = try resources.name(of: .volume, mount.source, at: value.place) }
     case .bind:

@@ -74,6 +74,7 @@ package struct DocumentReader {
       let documents = try sources.flatMap { try $0.documents() }
       let directory = projectDirectory ?? sources.first?.directory ?? "."
       reading.set.sourceFiles.directory = absolute(directory)
+      reading.set.sourceFiles.environmentFiles = environmentFiles.map(absolute)
       for source in sources {
         let path = absolute(
           source.name == DocumentSource.standardInput ? "\(directory)/compose.stdin.yaml" : source.name)

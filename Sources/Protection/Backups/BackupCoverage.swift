@@ -49,8 +49,8 @@ struct BackupCoverage {
       for binding in task.allVolumes(imageVolumes: task.status.anonymousVolumes) + task.paths {
         let use = Use(
           service: service.spec.name, writes: task.spec.container.mount(at: binding.target)?.readOnly != true,
-          ofMount: service.spec.backups[binding.target.normalisedPath],
-          ofService: service.spec.backups[BackupPolicy.everyTarget])
+          ofMount: service.spec.backups[binding.target.normalisedPath]?.ifItHasMethod,
+          ofService: service.spec.backups[BackupPolicy.everyTarget]?.ifItHasMethod)
         if use.writes || use.ofMount != nil { uses[binding.volumeID, default: []].append(use) }
       }
     }

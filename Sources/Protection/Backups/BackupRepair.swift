@@ -1,5 +1,6 @@
 package import ClusterModel
 import ClusterStore
+import NIOConcurrencyHelpers
 import Restic
 
 /// `backup repair`: drops what is damaged, saves all live data again, and removes the snapshots that stay broken.
@@ -76,12 +77,16 @@ package struct BackupRepair: Sendable {
       var run = try BackupRun.select(destination: destination.name, volume: "", stack: "", in: context.store.view).first
     else { return }
     run.rereadsAll = true
-    guard try await run.perform(context, report: report) else {
-      throw WarrenError(
-        .failedPrecondition,
-        "the repair of \(destination.name) is not complete, because a backup has failed; no snapshot was removed; "
-          + "see 'warren backup list', and repair again")
+    let failures = NIOLockedValueBox<[String]>([])
+    _ = try await run.perform(context) { progress in
+      if let error = progress.result?.error, !error.isEmpty { failures.withLockedValue { $0.append(error) } }
+      try await report(progress)
     }
+    guard let reason = failures.withLockedValue({ $0.first }) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "the repair of \(destination.name) is not complete, and no snapshot was removed; repair again once all data can "
+        + "be saved; a backup has failed: \(reason)")
   }
 
   private func announce(_ step: String) async throws { try await report(BackupProgress(Self.name, step: step)) }

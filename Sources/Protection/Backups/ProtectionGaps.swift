@@ -62,8 +62,11 @@ package enum ProtectionGaps {
   private static func alerts(in view: StoreView) -> [Warren_V1_ProtectionGap] {
     if view.services.isEmpty { return [] }
     var gaps: [Warren_V1_ProtectionGap] = []
-    if view.alertReceivers.allSatisfy({ $0.format == .heartbeat }) {
-      gaps.append(gap("no-alert", "", "nobody is told when something fails", "warren alert add NAME URL"))
+    let told = Set(view.alertReceivers.filter { $0.format != .heartbeat }.map(\.stack))
+    let untold = Set(view.services.filter { Drill.stack(labelled: $0.spec.labels) == nil }.map { $0.spec.stack ?? "" })
+    if !told.contains(""), !untold.isSubset(of: told) {
+      let scope = told.isEmpty ? "" : " outside \(told.sorted().joined(separator: ", "))"
+      gaps.append(gap("no-alert", "", "nobody is told when something fails\(scope)", "warren alert add NAME URL"))
     }
     let vital = view.nodes.filter(\.isManager).map(\.id.rawValue).sorted()
     if vital.count < 3, !view.alertReceivers.contains(where: { $0.format == .heartbeat }) {

@@ -12,6 +12,8 @@ struct DrillPlan: Sendable {
     var spec: ServiceSpec
     /// For people: the mounts that do not have their data.
     var caveats: [String] = []
+    /// The names of the backups that it starts on, or loads with its `verify`.
+    var restored: Set<String> = []
 
     var verifyCommands: [[String]] {
       original.spec.backups.sorted { $0.key < $1.key }.map(\.value.verify).filter { !$0.isEmpty }.distinct(by: \.self)
@@ -34,6 +36,8 @@ struct DrillPlan: Sendable {
   private(set) var services: [Service] = []
   private(set) var volumes: [Volume] = []
   private(set) var skipped: [Finding] = []
+  /// The names of all that the destination has of the stack's data.
+  private var saved: Set<String> = []
   private var networks: [String: ClusterNetwork] = [:]
   private let name: String
   private let view: StoreView
@@ -57,6 +61,10 @@ struct DrillPlan: Sendable {
     let mounted = originals.flatMap(resolver.data).map(\.record)
     let needed = covered.filter { record in mounted.contains { $0.id == record.id || $0.isInside(record) } }
     snapshots = SnapshotChoice(listed, for: RestoreRequest(.stack, name: stack), in: view).snapshots(of: needed)
+    for record in needed {
+      let outermost = record.nodeID.flatMap { savedRecord(for: record, path: record.hostPath, on: $0) }
+      saved.insert((outermost ?? record).backupName)
+    }
     // A service that shares another's network can be copied only after that one.
     for service in originals.sorted(by: { $0.spec.task.networkOf.count < $1.spec.task.networkOf.count }) {
       if let reason = obstacle(to: service) {
@@ -77,6 +85,14 @@ struct DrillPlan: Sendable {
 
   static func isMeantToRun(_ service: ClusterService) -> Bool {
     !service.deleting && !service.control.isStopped && service.spec.mode.replicas != 0
+  }
+
+  /// A finding for each backup that none of these services has had.
+  /// - Parameter checked: those that have passed a check.
+  func untested(after checked: [Service]) -> [Finding] {
+    saved.subtracting(checked.flatMap(\.restored)).sorted().map {
+      Finding(.drillSkipped, ObjectName(.volume, $0), text: "no check has tested the backup of \($0)")
+    }
   }
 
   /// Stores the copy. Its volumes must be on their nodes.
@@ -159,6 +175,7 @@ struct DrillPlan: Sendable {
       let inner = saved.hostPath.flatMap { path?.dropFirst($0.count) } ?? ""
       copy.source = volume(for: saved.backupName, on: service.node, from: snapshot, as: fileName)
       copy.subpath = [fileName + inner, mount.subpath].filter { !$0.isEmpty }.joined(separator: "/")
+      service.restored.insert(saved.backupName)
       return service.spec.task.container.mounts.append(copy)
     }
     copy.source = volume(for: source, on: service.node, from: nil)
@@ -177,6 +194,8 @@ struct DrillPlan: Sendable {
       Mount(kind: .volume, source: holder, target: Self.dumpDirectory, readOnly: true))
     if service.verifyCommands.isEmpty {
       service.caveats.append("its \(mount.target) is empty, and no verify command loads \(Self.dumpDirectory)/dump")
+    } else {
+      service.restored.insert(saved.backupName)
     }
   }
 

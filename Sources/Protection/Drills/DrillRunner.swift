@@ -12,6 +12,8 @@ package struct DrillRunner: Sendable {
   private static let verifyTimeout = Duration.seconds(3600)
   /// A service without a health check may need this long before it answers the user's check.
   private static let verifyGrace = Duration.seconds(60)
+  /// For how long the copy has to keep running once it is up. A first good probe says little about the data.
+  private static let settleTime = Duration.seconds(5)
 
   private let context: OperationContext
   private let id: OperationID
@@ -48,8 +50,13 @@ package struct DrillRunner: Sendable {
     }
     try await awaitStart(of: services, plan)
     result.startTime = starting.elapsed
+    let up = plan.services.map(task)
+    let settling = Stopwatch(context.clock)
     var findings: [Finding] = []
     for service in plan.services { findings.append(try await verify(service)) }
+    try await context.clock.sleep(for: max(.zero, Self.settleTime - settling.elapsed))
+    for (service, before) in zip(plan.services, up) { try requireUnchanged(service, since: before) }
+    findings += plan.untested(after: plan.services.filter(hasCheck))
     try await context.advance(id) {
       $0.work = .drill(result, .cleaningUp)
       $0.findings += findings
@@ -126,7 +133,8 @@ package struct DrillRunner: Sendable {
       if let failure = verdict.failures.first { throw Self.error(failure, plan) }
       guard let waiting = verdict.waiting.first else { return }
       if stopwatch.elapsed > Self.startTimeout { throw Self.error(waiting, plan) }
-      report("starting the copy")
+      let reason = stopwatch.elapsed > .seconds(15) ? "; \(Self.error(waiting, plan).message.prefix(200))" : ""
+      report("starting the copy\(reason)")
       try await context.pause()
     }
   }
@@ -137,6 +145,20 @@ package struct DrillRunner: Sendable {
     let reason = problem.message.split(separator: "; ").prefix(2).joined(separator: "; ")
     let output = problem.lastLines.isEmpty ? "" : "; its last lines: \(problem.lastLines.joined(separator: " | "))"
     return WarrenError(.failedPrecondition, "on the restored data, \(name ?? problem.name) \(reason)\(output)")
+  }
+
+  private func hasCheck(_ service: DrillPlan.Service) -> Bool {
+    task(of: service)?.readinessCheck != nil || !service.verifyCommands.isEmpty
+  }
+
+  private func requireUnchanged(_ service: DrillPlan.Service, since before: ClusterTask?) throws {
+    guard let before, before.status.state == .running else { return }
+    let now = task(of: service)
+    let isSame = now?.id == before.id && now?.status.attempt == before.status.attempt
+    if isSame, now?.status.isUp == true || now?.status.state == .complete { return }
+    let reason = now?.status.lastExit.map { "exited with \($0.code)" } ?? "became unhealthy"
+    throw WarrenError(
+      .failedPrecondition, "on the restored data, \(service.original.spec.name) started, and then \(reason)")
   }
 
   private func verify(_ service: DrillPlan.Service) async throws -> Finding {
@@ -155,6 +177,9 @@ package struct DrillRunner: Sendable {
     let passed = (hasHealthCheck ? ["health check"] : []) + (service.verifyCommands.isEmpty ? [] : ["verify command"])
     let caveats = service.caveats + (passed.isEmpty ? ["it has no health check and no verify command"] : [])
     let object = ObjectName(.service, name)
+    if task(of: service)?.status.state == .complete {
+      return Finding(.drillStarted, object, text: "\(name) has completed")
+    }
     guard caveats.isEmpty else {
       return Finding(.drillStarted, object, text: "\(name) has started, but \(caveats.joined(separator: ", and "))")
     }

@@ -68,6 +68,7 @@ package enum Drills {
       record.fail(failure.message)
     } else {
       record.succeed(at: operation.meta.createdAt)
+      record.isIncomplete = operation.hasUntestedData
     }
     try BackupRecords.report(record, in: &transaction)
   }

@@ -6,6 +6,7 @@ extension BackupPolicy {
   package init(wire: Warren_V1_BackupPolicy) throws(WarrenError) {
     self.init(try Method(wire: wire.method, field: "BackupPolicy.method"), command: wire.command)
     verify = wire.verify
+    isVerifyOnly = wire.verifyOnly
   }
 
   package var wire: Warren_V1_BackupPolicy {
@@ -13,6 +14,7 @@ extension BackupPolicy {
       $0.method = Warren_V1_BackupMethod(method)
       $0.command = command
       $0.verify = verify
+      $0.verifyOnly = isVerifyOnly
     }
   }
 }

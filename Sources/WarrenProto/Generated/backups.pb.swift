@@ -214,6 +214,7 @@ package nonisolated struct Warren_V1_BackupRecord: @unchecked Sendable {
     set {_uniqueStorage()._error = newValue}
   }
 
+  /// of a drill without an error: it has tested only a part of the data
   package var incomplete: Bool {
     get {_storage._incomplete}
     set {_uniqueStorage()._incomplete = newValue}

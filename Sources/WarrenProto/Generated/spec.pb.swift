@@ -1583,6 +1583,9 @@ package nonisolated struct Warren_V1_BackupPolicy: Sendable {
   /// run by a drill; needs feature level 11
   package var verify: [String] = []
 
+  /// it says nothing about the method, which is ignored
+  package var verifyOnly: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3516,7 +3519,7 @@ nonisolated extension Warren_V1_StandbyPolicy: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupPolicy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}method\0\u{1}command\0\u{1}verify\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}method\0\u{1}command\0\u{1}verify\0\u{3}verify_only\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3527,6 +3530,7 @@ nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularEnumField(value: &self.method) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.command) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.verify) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.verifyOnly) }()
       default: break
       }
     }
@@ -3542,6 +3546,9 @@ nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtob
     if !self.verify.isEmpty {
       try visitor.visitRepeatedStringField(value: self.verify, fieldNumber: 3)
     }
+    if self.verifyOnly != false {
+      try visitor.visitSingularBoolField(value: self.verifyOnly, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3549,6 +3556,7 @@ nonisolated extension Warren_V1_BackupPolicy: SwiftProtobuf.Message, SwiftProtob
     if lhs.method != rhs.method {return false}
     if lhs.command != rhs.command {return false}
     if lhs.verify != rhs.verify {return false}
+    if lhs.verifyOnly != rhs.verifyOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

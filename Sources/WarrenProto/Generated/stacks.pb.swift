@@ -147,6 +147,12 @@ package nonisolated struct Warren_V1_ProjectFiles: Sendable {
   /// the paths of those that exceed the size limit
   package var omitted: [String] = []
 
+  /// the paths of those that were named with --env-file
+  package var envFiles: [String] = []
+
+  /// those that were selected
+  package var profiles: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct File: Sendable {
@@ -1074,7 +1080,7 @@ nonisolated extension Warren_V1_Stack: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ProjectFiles"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}compose_files\0\u{1}omitted\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}compose_files\0\u{1}omitted\0\u{3}env_files\0\u{1}profiles\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1085,6 +1091,8 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.composeFiles) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.omitted) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.envFiles) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.profiles) }()
       default: break
       }
     }
@@ -1100,6 +1108,12 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
     if !self.omitted.isEmpty {
       try visitor.visitRepeatedStringField(value: self.omitted, fieldNumber: 3)
     }
+    if !self.envFiles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.envFiles, fieldNumber: 4)
+    }
+    if !self.profiles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.profiles, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1107,6 +1121,8 @@ nonisolated extension Warren_V1_ProjectFiles: SwiftProtobuf.Message, SwiftProtob
     if lhs.files != rhs.files {return false}
     if lhs.composeFiles != rhs.composeFiles {return false}
     if lhs.omitted != rhs.omitted {return false}
+    if lhs.envFiles != rhs.envFiles {return false}
+    if lhs.profiles != rhs.profiles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -86,7 +86,7 @@ import Testing
 
   @Test mutating func aRewrittenSnapshotIsRestoredOnlyOnRequest() throws {
     site.save("rows", day: 2) { $0.isRewritten = true }
-    let error = #expect(throws: WarrenError.self) { [self] in try restored() }
+    let error = #expect(throws: WarrenError.self) { _ = try restored() }
     #expect(error?.message.contains("--accept-rewritten") == true)
     site.save("rows", day: 1)
     #expect(try restored() == ["1.0"])

@@ -64,7 +64,7 @@ import Testing
 
   @Test mutating func dataWithoutASnapshotFailsTheDrill() {
     site.run("web", ["files:/files"])
-    #expect(throws: WarrenError.self) { [self] in try plan() }
+    #expect(throws: WarrenError.self) { _ = try plan() }
   }
 
   @Test mutating func aDumpProvesNothingWithoutACommandThatLoadsIt() throws {
@@ -72,5 +72,23 @@ import Testing
     let service = try #require(try plan().services.first)
     #expect(service.spec.task.container.mount(at: DrillPlan.dumpDirectory) != nil)
     #expect(service.caveats.count == 1)
+    #expect(try plan().untested(after: [service]).map(\.object.name) == ["rows"])
+  }
+
+  @Test mutating func aCheckProvesOnlyTheDataOfItsService() throws {
+    site.run("web", ["files:/files"])
+    site.save("files", day: 1)
+    let plan = try plan()
+    let web = plan.services.filter { $0.original.spec.name == "shop_web" }
+    #expect(plan.untested(after: web).map(\.object.name) == ["rows"])
+    #expect(plan.untested(after: plan.services).isEmpty)
+  }
+
+  @Test mutating func aVerifyCommandAloneDoesNotCoverAPath() {
+    var policy = BackupPolicy(.copy)
+    policy.verify = ["true"]
+    policy.isVerifyOnly = true
+    site.run("web", ["/srv/media:/media"]) { $0.backups = ["*": policy] }
+    #expect(BackupCoverage(site.view).covered(by: site.destination).map(\.item.volume.name) == ["rows"])
   }
 }
