@@ -74,6 +74,8 @@ package struct NodeDescription: Hashable, Sendable {
   package var ownPorts: [OwnPort] = []
   /// Nil unless it has a plan for the floating address.
   package var floatingAddress: AddressStatus?
+  /// Empty for a node that runs no tasks, or an older version.
+  package var dataDirectory = ""
   package var unknown = UnknownFields()
 
   package init(
@@ -87,6 +89,13 @@ package struct NodeDescription: Hashable, Sendable {
     self.runtimeVersion = runtimeVersion
     self.warrenVersion = warrenVersion
     self.kernel = kernel
+  }
+}
+
+extension NodeDescription {
+  /// Where the node keeps the files of a volume; nil if it does not say.
+  package func mountpoint(ofData dataID: String) -> String? {
+    dataDirectory.isEmpty ? nil : "\(dataDirectory)/volumes/\(dataID)/data"
   }
 }
 

@@ -29,6 +29,8 @@ package struct ClusterService: Hashable, Sendable, Identifiable {
   /// What its image's tag meant at the last pull for it, if that is not what it runs. The next deploy takes it.
   package var pulledDigest = ""
   package var scheduleState = ScheduleState()
+  /// The node that its first replica prefers, because clients reach it at an address of that machine.
+  package var portNode: NodeID?
   package var unknown = UnknownFields()
 
   package init(id: ServiceID, spec: ServiceSpec) {
@@ -151,6 +153,11 @@ package struct PublishedPort: Hashable, Sendable {
     hostPort != 0 && transport == other.transport && hostPort == other.hostPort
       && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard)
   }
+}
+
+extension TaskSpec {
+  /// The ports that are published on one address of a node, such as 127.0.0.1.
+  package var addressBoundPorts: [PublishedPort] { ports.filter { !$0.hostIP.isWildcard } }
 }
 
 extension String {

@@ -18,7 +18,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error>
   /// Removes images that no task of this node uses. Returns the references removed and the bytes freed: of their
   /// content, and of what was unpacked from it.
-  func pruneImages() async throws -> (references: [String], freedBytes: Int64)
+  /// - Parameter references: empty for all.
+  func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64)
 
   /// How the node reaches the other nodes of the mesh.
   func listPeers() async throws -> [MeshPeerStatus]
@@ -66,6 +67,8 @@ package struct ExecCommand: Sendable, Equatable {
   package var user = ""
   package var tty = false
   package var size: TerminalSize?
+  /// Its output is dropped, and the caller does not wait for its end.
+  package var isDetached = false
 
   package init(arguments: [String]) { self.arguments = arguments }
 }

@@ -3,6 +3,12 @@ extension ServiceSpec {
   package static let stackLabel = "com.docker.stack.namespace"
   /// The `name` of the Compose file that `warren apply` made a service from.
   package static let projectLabel = "com.docker.compose.project"
+  /// On a service, its `container_name`; on the container of a run, its `--name`.
+  package static let containerNameLabel = "io.warren.container-name"
+  /// Those that Warren sets.
+  package static let ownLabels: Set = [stackLabel, projectLabel, containerNameLabel]
+
+  package var containerName: String? { labels[Self.containerNameLabel] }
 
   /// The stack that it belongs to.
   package var stack: String? { labels[Self.stackLabel].flatMap { $0.isEmpty ? nil : $0 } }

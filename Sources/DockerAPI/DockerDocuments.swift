@@ -108,13 +108,12 @@ struct DockerDocuments {
   func labels(of task: ClusterTask) -> [String: String] {
     let own = catalog.service(task.serviceID)?.spec.labels ?? [:]
     let stack = own[ServiceSpec.stackLabel]
-    // Traefik joins the replicas of a service by the first two.
-    let given = [
-      ServiceSpec.projectLabel: stack ?? "warren",
-      "com.docker.compose.service": String(task.serviceName.trimmingPrefix(stack.map { "\($0)_" } ?? "")),
+    let swarm = [
       "com.docker.swarm.service.id": task.serviceID.rawValue, "com.docker.swarm.service.name": task.serviceName,
       "com.docker.swarm.task.id": task.id.rawValue, "com.docker.swarm.node.id": task.nodeID?.rawValue ?? "",
     ]
+    // Traefik joins the replicas of a service by Compose's labels for project and service.
+    let given = task.composeLabels(project: stack ?? "warren").merging(swarm) { $1 }
     return given.merging(task.spec.container.labels) { $1 }.merging(own) { $1 }
   }
 

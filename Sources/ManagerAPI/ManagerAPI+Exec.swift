@@ -15,6 +15,7 @@ extension ManagerAPI {
       }
       let command = try Self.command(start)
       let task = try target(of: start, in: try await currentView())
+      if command.isDetached, let node = task.nodeID { try requireCurrentVersion(of: node, to: "detach a command") }
       // A client that breaks the rules in the middle is taken to have closed its end.
       let input = AsyncStream<ExecInput> {
         while let message = try? await requests.next() {
@@ -26,6 +27,12 @@ extension ManagerAPI {
       let node = try operations(on: task.nodeID ?? identity.node, for: "the container of \(task.displayName)")
       for try await output in try await node.exec(in: task.id, command, input: input) { try await response.write(output.wire) }
     }
+  }
+
+  /// An older worker would ignore the request's new field, and do something else.
+  func requireCurrentVersion(of node: NodeID, to action: String) throws(WarrenError) {
+    if store.view.featureLevel(of: node) >= .verification { return }
+    throw WarrenError(.failedPrecondition, "node \(node) is too old to \(action); upgrade Warren there")
   }
 
   private static func command(_ start: Warren_V1_ExecStart) throws(WarrenError) -> ExecCommand {

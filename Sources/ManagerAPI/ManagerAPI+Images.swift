@@ -149,7 +149,10 @@ extension ManagerAPI {
 
   package func pruneImages(request: Warren_V1_PruneImagesRequest, context: ServerContext) async throws -> Warren_V1_PruneImagesResponse {
     let node = try await imageNode(request.nodeID)
-    let (references, freed) = try await context.whileConnected { try await node.operations.pruneImages() }
+    if !request.references.isEmpty { try requireCurrentVersion(of: node.id, to: "remove single images") }
+    let (references, freed) = try await context.whileConnected {
+      try await node.operations.pruneImages(only: request.references)
+    }
     try await store.update { try ImageRecords.forgetImages(Set(references), on: node.id, in: &$0) }
     return .with {
       $0.references = references.sorted()

@@ -15,8 +15,13 @@ extension ManagerAPI {
     (volume.labels, volume.options) = (request.labels, VolumeOptions(request.options))
     if !request.nodeID.isEmpty { volume.nodeID = try await currentView().findNode(request.nodeID).idForVolumes() }
     if request.hasOrigin { volume.origin = ClusterVolume.Origin(wire: request.origin) }
+    if request.hasOwner {
+      let owner = request.owner
+      volume.owner = .init(serviceID: "", serviceName: owner.serviceName, slot: Int(owner.slot), target: owner.target)
+    }
     try volume.validate()
     let id = try await once("CreateVolume", request.requestID) { transaction in
+      try VolumeRecords.requireFreeMount(for: volume, in: transaction.view)
       try VolumeRecords.create(try sealer.sealed(volume, in: transaction.view), in: &transaction)
       return volume.id.rawValue
     }

@@ -3,10 +3,16 @@ import ClusterStore
 import ManagerCore
 
 extension StoreView {
-  /// - Parameter text: an id, or a name in any case.
+  /// - Parameter text: an id, a name in any case, or a `container_name`.
   func findService(_ text: String) throws(WarrenError) -> ClusterService {
     if text.isEmpty { throw WarrenError(.invalidArgument, "no service is named; the name is empty; give a service's name or id") }
     if let service = service(ServiceID(text)) ?? service(named: text) { return service }
+    let named = services.filter { $0.spec.containerName == text }
+    if named.count == 1 { return named[0] }
+    if named.count > 1 {
+      let names = named.map(\.spec.name).sorted().joined(separator: ", ")
+      throw WarrenError(.invalidArgument, "\(text.quoted) is the container_name of \(names); name one of these")
+    }
     throw WarrenError(.notFound, "service \(text.quoted) does not exist; no service has this name or id; see: warren service list")
   }
 

@@ -34,7 +34,7 @@ extension ClusterNode {
 
 extension NodeDescription {
   fileprivate var approximateBytes: Int {
-    let texts = [hostname, os, architecture, runtimeVersion, warrenVersion, kernel]
+    let texts = [hostname, os, architecture, runtimeVersion, warrenVersion, kernel, dataDirectory]
     return texts.reduce(unknown.bytes.count + resources.unknown.bytes.count) { $0 + $1.utf8.count }
   }
 }

@@ -26,6 +26,8 @@ package struct ContainerRecipe: Sendable {
   package var hostsFile: String?
   package var resolvConfFile: String?
   package var hostnameFile: String?
+  /// An empty file for `/.dockerenv`, by which programs tell that they are in a container.
+  package var markerFile: String?
   /// Files on the node that are given to the container's user.
   package var filesOfUser: [String] = []
   /// `warren.service`, `warren.task`…: what a restarted worker adopts by.

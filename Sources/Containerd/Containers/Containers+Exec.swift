@@ -32,7 +32,14 @@ extension Containers {
       let streams = try await freezer.whileThawed(id) { [process] in
         try await ContainerdClient.finishing { try await exec.start(process, size: command.size) }
       }
-      return exec.run(streams, input: input)
+      guard command.isDetached else { return exec.run(streams, input: input) }
+      let output = exec.run(streams, input: AsyncStream { $0.finish() })
+      // A stream that nobody reads would end the command.
+      Task { for try await _ in output {} }
+      return AsyncThrowingStream {
+        $0.yield(.exit(0))
+        $0.finish()
+      }
     } catch {
       await exec.remove()
       if let refusal = error as? ExecRefusal { return refusal.output }

@@ -158,10 +158,13 @@ package actor ImageStore {
   /// Removes every image that is neither in use nor being pulled, and the content and snapshots that only they used.
   /// - Parameter inUse: references that must stay. Asked before each removal: one waits for containerd to collect, and tasks come meanwhile.
   /// - Returns: the names removed, and the bytes freed: of content, and of what was unpacked from it.
-  package func prune(inUse: @Sendable () async throws -> Set<String>) async throws -> (references: [String], freedBytes: Int64) {
+  package func prune(
+    only references: [String] = [], inUse: @Sendable () async throws -> Set<String>
+  ) async throws -> (references: [String], freedBytes: Int64) {
     let before = try await footprint()
     var removed: [String] = []
-    for entry in try await names.all() {
+    let chosen = Self.normalize(Set(references))
+    for entry in try await names.all() where references.isEmpty || chosen.contains(entry.name) {
       let kept = Self.normalize(try await inUse()).union(await pulls.references)
       if kept.contains(entry.name) { continue }
       if try await names.remove(entry.name) { removed.append(entry.name) }

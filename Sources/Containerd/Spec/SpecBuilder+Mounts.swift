@@ -13,6 +13,7 @@ extension SpecBuilder {
     var ours = Self.kernelMounts.map(adjusted)
     let files = [("/etc/hosts", recipe.hostsFile), ("/etc/hostname", recipe.hostnameFile), ("/etc/resolv.conf", recipe.resolvConfFile)]
     for case (let target, let source?) in files { ours.append(Self.bind(source, target, readOnly: recipe.spec.readOnly)) }
+    if let marker = recipe.markerFile { ours.append(Self.bind(marker, "/.dockerenv", readOnly: true)) }
     if recipe.spec.initProcess { ours.append(try initMount()) }
     ours.removeAll { mount in
       given.contains { Self.parts($0.target) == Self.parts(mount.destination) || $0.kind == .bind && Self.isInside(mount.destination, $0.target) }

@@ -15,6 +15,22 @@ package enum VolumeRecords {
     try transaction.put(volume)
   }
 
+  /// An anonymous volume that is made ahead of its service must not compete with one that the slot has.
+  package static func requireFreeMount(for volume: ClusterVolume, in view: StoreView) throws(WarrenError) {
+    guard let owner = volume.owner else { return }
+    guard let node = volume.nodeID, owner.target.hasPrefix("/"), owner.target.utf8.count <= 4096,
+      owner.serviceName.utf8.count <= 256, volume.options.isEmpty
+    else {
+      throw WarrenError(
+        .invalidArgument, "the owner of volume \(volume.name) is not valid; name a node, a service and an absolute path"
+      )
+    }
+    let isTaken = view.volumes.contains { $0.isCurrent(for: owner, on: node) }
+    guard isTaken || view.service(named: owner.serviceName) != nil else { return }
+    throw WarrenError(
+      .alreadyExists, "service \(owner.serviceName) exists, or has a volume at \(owner.target); delete that first")
+  }
+
   /// Removes the record. The data is its node's to dispose of afterwards.
   /// - Throws: `failedPrecondition` naming the services that use it.
   package static func delete(_ volume: ClusterVolume, now: Timestamp, in transaction: inout StoreTransaction) throws {

@@ -43,7 +43,7 @@ package enum CatalogProjection {
     if task.run != nil { return false }
     guard !task.isMeantToRun, task.status.isServing, let labels = view.service(task.serviceID)?.spec.labels,
       reach.contains(task.serviceID)
-        || labels.keys.contains(where: { $0 != ServiceSpec.stackLabel && $0 != ServiceSpec.projectLabel }),
+        || !Set(labels.keys).isSubset(of: ServiceSpec.ownLabels),
       view.tasks(ofService: task.serviceID).contains(where: { $0.isMeantToRun && $0.status.isServing })
     else { return false }
     // The ingress stops sending at once, but its open requests need time to end.

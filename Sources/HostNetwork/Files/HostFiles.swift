@@ -56,10 +56,14 @@ package struct HostFiles: Sendable, Equatable {
   package func write(to folder: String) throws {
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o755])
     try writeHosts(to: folder)
+    try Self.write("", to: "\(folder)/\(Self.marker)")
     for (name, text) in [("hostname", hostname), ("resolv.conf", resolver), (Self.memory, resolver)].dropLast(isResolverFixed ? 1 : 0) {
       try Self.write(text, to: "\(folder)/\(name)")
     }
   }
+
+  /// The name of the empty file that is mounted as `/.dockerenv`.
+  package static let marker = "dockerenv"
 
   /// A copy of the `resolv.conf` that was written last: one that differs from it was changed by the container.
   private static let memory = "resolv.conf.written"

@@ -100,8 +100,8 @@ struct RemoteNode: NodeOperations {
     }
   }
 
-  func pruneImages() async throws -> (references: [String], freedBytes: Int64) {
-    try await answer(to: .pruneImages(.init())) {
+  func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
+    try await answer(to: .pruneImages(.with { $0.references = references })) {
       if case .pruned(let pruned) = $0 { (pruned.references, pruned.freedBytes) } else { nil }
     }
   }

@@ -124,6 +124,12 @@ struct ComposeService {
     }
     spec.mode = isGlobal ? .global : .replicated(replicas: replicas ?? 1)
     spec.task.networkAliases = aliases(among: siblings)
+    if let first = siblings.namesByContainerName[containerName] {
+      guard first == spec.name else {
+        throw DocumentError(place, "services \(first) and \(spec.name) have one container_name; rename one")
+      }
+      if reading.isStack { spec.labels[ServiceSpec.containerNameLabel] = containerName }
+    }
     let volumes = volumes.keepingLast { $0.mount.target }
     spec.task.container.mounts = volumes.map(\.mount)
     if let networkOwner {

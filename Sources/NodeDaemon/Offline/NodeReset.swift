@@ -65,7 +65,7 @@ package struct NodeReset {
       remote: unused, logger: logger)
     let running = Task { try await worker.run() }
     let isEmpty = await worker.agent.dismiss(within: timeout)
-    if isEmpty, !keepsImages { _ = try? await worker.operations.pruneImages() }
+    if isEmpty, !keepsImages { _ = try? await worker.operations.pruneImages(only: []) }
     running.cancel()
     _ = await running.result
     if !isEmpty {

@@ -102,6 +102,7 @@ package struct VolumeBinder {
     demand.records = named + current.filter { $0.standby != nil || Self.lock($0) != nil }
     guard task.slot > 0 else { return demand }
     if !task.isOneOff { demand.unpinned = current.first }
+    if task.slot == 1, !task.isOneOff { demand.preferred = demand.preferred ?? service(task.serviceID)?.portNode }
     var anchors: [ClusterVolume] = []
     for mount in task.spec.container.mounts {
       let claims = claims(of: task, for: mount)

@@ -139,6 +139,9 @@ package struct Deploy: Sendable {
     for service in undeclared { outcome.findings.append(try retire(service, in: &transaction)) }
     let before = transaction.view
     outcome.services = try services.map { try apply($0, to: &transaction, now: context.now) }
+    for id in outcome.services where intent != nil {
+      try PortNodes.assign(to: id, localNode: localNode, in: &transaction)
+    }
     outcome.findings += try plan.apply(to: outcome.services, orphans: undeclared, in: &transaction)
     // The services of a stored deploy need not be from one file, since it includes those that were not pruned.
     for id in outcome.services where restores != nil {

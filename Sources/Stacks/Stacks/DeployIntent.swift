@@ -18,6 +18,7 @@ struct DeployIntent: Sendable {
     for (index, var service) in deploy.services.enumerated() {
       let old = view.service(named: service.spec.name)
       service.version = old?.meta.version ?? 0
+      if old == nil { try Self.requireFreeContainerName(for: service.spec, in: view) }
       if scope.recreated.contains(service.spec.name) { service.recreates = true }
       if scope.noStart { service.starts = false }
       if scope.skipDependencies, old?.waitsToStart != false {
@@ -92,6 +93,17 @@ struct DeployIntent: Sendable {
       warn(.overwritten, "\(text); 'warren stack deploy' keeps projects apart")
     }
     return findings
+  }
+
+  /// Services of other stacks that have had one name since before it was recorded keep it.
+  private static func requireFreeContainerName(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
+    guard let name = spec.containerName,
+      let other = view.services.first(where: { !$0.deleting && $0.spec.stack != spec.stack && $0.spec.containerName == name })
+    else { return }
+    throw WarrenError(
+      .alreadyExists,
+      "the container_name \(name.quoted) of \(spec.name) is that of service \(other.spec.name); nothing was changed; "
+        + "rename one, or leave it out")
   }
 
   /// That of this deploy, else that of an earlier one. A service may use the image that a sibling builds.

@@ -20,6 +20,7 @@ extension ClusterService {
     appliedControl = ServiceControl(wire: wire.appliedControl)
     pulledDigest = wire.pulledDigest
     scheduleState = ScheduleState(wire: wire.scheduleState)
+    if !wire.portNodeID.isEmpty { portNode = NodeID(wire.portNodeID) }
     unknown = UnknownFields(of: wire)
   }
 
@@ -47,6 +48,7 @@ extension ClusterService {
     if appliedControl != ServiceControl() { message.appliedControl = appliedControl.wire }
     message.pulledDigest = pulledDigest
     if scheduleState != ScheduleState() { message.scheduleState = scheduleState.wire }
+    message.portNodeID = portNode?.rawValue ?? ""
     message.restore(unknown)
     return message
   }

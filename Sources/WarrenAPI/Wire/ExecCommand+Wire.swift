@@ -10,6 +10,7 @@ extension ExecCommand {
     workingDirectory = wire.workingDirectory
     user = wire.user
     tty = wire.tty
+    isDetached = wire.detach
     size = wire.hasSize ? TerminalSize(wire: wire.size) : nil
   }
 
@@ -21,6 +22,7 @@ extension ExecCommand {
       $0.workingDirectory = workingDirectory
       $0.user = user
       $0.tty = tty
+      $0.detach = isDetached
       if let size { $0.size = size.wire }
     }
   }

@@ -10,6 +10,7 @@ extension NodeDescription {
     if wire.hasUnderlay { underlay = Underlay(wire: wire.underlay) }
     ownPorts = wire.ownPorts.compactMap { try? OwnPort(wire: $0) }
     if wire.hasFloatingAddress { floatingAddress = AddressStatus(wire: wire.floatingAddress) }
+    dataDirectory = wire.dataDirectory
     unknown = UnknownFields(of: wire)
   }
 
@@ -26,6 +27,7 @@ extension NodeDescription {
       if let underlay { $0.underlay = underlay.wire }
       $0.ownPorts = ownPorts.map(\.wire)
       if let floatingAddress { $0.floatingAddress = floatingAddress.wire }
+      $0.dataDirectory = dataDirectory
       $0.restore(unknown)
     }
   }

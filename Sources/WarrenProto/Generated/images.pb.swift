@@ -260,6 +260,9 @@ package nonisolated struct Warren_V1_PruneImagesRequest: Sendable {
 
   package var nodeID: String = String()
 
+  /// only these; needs feature level 11 on the node
+  package var references: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -738,7 +741,7 @@ nonisolated extension Warren_V1_ListImagesResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PruneImagesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{1}references\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -747,6 +750,7 @@ nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.references) }()
       default: break
       }
     }
@@ -756,11 +760,15 @@ nonisolated extension Warren_V1_PruneImagesRequest: SwiftProtobuf.Message, Swift
     if !self.nodeID.isEmpty {
       try visitor.visitSingularStringField(value: self.nodeID, fieldNumber: 1)
     }
+    if !self.references.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.references, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_PruneImagesRequest, rhs: Warren_V1_PruneImagesRequest) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.references != rhs.references {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -442,6 +442,12 @@ package nonisolated struct Warren_V1_NodeDescription: @unchecked Sendable {
     set {_uniqueStorage()._ownPorts = newValue}
   }
 
+  /// of a worker; a volume is in volumes/DATA_ID/data
+  package var dataDirectory: String {
+    get {_storage._dataDirectory}
+    set {_uniqueStorage()._dataDirectory = newValue}
+  }
+
   package var floatingAddress: Warren_V1_AddressStatus {
     get {_storage._floatingAddress ?? Warren_V1_AddressStatus()}
     set {_uniqueStorage()._floatingAddress = newValue}
@@ -1124,7 +1130,7 @@ nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDescription"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{4}V\u{2}floating_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hostname\0\u{1}os\0\u{1}architecture\0\u{1}resources\0\u{3}runtime_version\0\u{3}warren_version\0\u{1}kernel\0\u{3}feature_level\0\u{1}underlay\0\u{3}own_ports\0\u{3}data_directory\0\u{4}U\u{2}floating_address\0")
 
   fileprivate class _StorageClass {
     var _hostname: String = String()
@@ -1137,6 +1143,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
     var _featureLevel: UInt32 = 0
     var _underlay: Warren_V1_Underlay? = nil
     var _ownPorts: [Warren_V1_OwnPort] = []
+    var _dataDirectory: String = String()
     var _floatingAddress: Warren_V1_AddressStatus? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1158,6 +1165,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       _featureLevel = source._featureLevel
       _underlay = source._underlay
       _ownPorts = source._ownPorts
+      _dataDirectory = source._dataDirectory
       _floatingAddress = source._floatingAddress
     }
   }
@@ -1187,6 +1195,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._featureLevel) }()
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._underlay) }()
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._ownPorts) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._dataDirectory) }()
         case 160: try { try decoder.decodeSingularMessageField(value: &_storage._floatingAddress) }()
         default: break
         }
@@ -1230,6 +1239,9 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
       if !_storage._ownPorts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._ownPorts, fieldNumber: 10)
       }
+      if !_storage._dataDirectory.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._dataDirectory, fieldNumber: 11)
+      }
       try { if let v = _storage._floatingAddress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
       } }()
@@ -1252,6 +1264,7 @@ nonisolated extension Warren_V1_NodeDescription: SwiftProtobuf.Message, SwiftPro
         if _storage._featureLevel != rhs_storage._featureLevel {return false}
         if _storage._underlay != rhs_storage._underlay {return false}
         if _storage._ownPorts != rhs_storage._ownPorts {return false}
+        if _storage._dataDirectory != rhs_storage._dataDirectory {return false}
         if _storage._floatingAddress != rhs_storage._floatingAddress {return false}
         return true
       }

@@ -250,6 +250,12 @@ package nonisolated struct Warren_V1_Service: @unchecked Sendable {
   /// Clears the value of `scheduleState`. Subsequent reads from it will return its default value.
   package mutating func clearScheduleState() {_uniqueStorage()._scheduleState = nil}
 
+  /// The node that its first replica prefers, because it publishes a port on one address.
+  package var portNodeID: String {
+    get {_storage._portNodeID}
+    set {_uniqueStorage()._portNodeID = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1024,7 +1030,7 @@ nonisolated extension Warren_V1_RolloutState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}spec\0\u{1}revision\0\u{1}deleting\0\u{1}tally\0\u{1}revisions\0\u{1}rollout\0\u{3}waits_to_start\0\u{3}waiting_for\0\u{3}image_digests\0\u{3}virtual_ip\0\u{1}pins\0\u{3}awaited_jobs\0\u{1}control\0\u{3}applied_control\0\u{3}pulled_digest\0\u{3}schedule_state\0\u{3}port_node_id\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1045,6 +1051,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
     var _appliedControl: Warren_V1_ServiceControl? = nil
     var _pulledDigest: String = String()
     var _scheduleState: Warren_V1_ScheduleState? = nil
+    var _portNodeID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1073,6 +1080,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       _appliedControl = source._appliedControl
       _pulledDigest = source._pulledDigest
       _scheduleState = source._scheduleState
+      _portNodeID = source._portNodeID
     }
   }
 
@@ -1109,6 +1117,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._appliedControl) }()
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._pulledDigest) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._scheduleState) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._portNodeID) }()
         default: break
         }
       }
@@ -1175,6 +1184,9 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._scheduleState {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
       } }()
+      if !_storage._portNodeID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._portNodeID, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1202,6 +1214,7 @@ nonisolated extension Warren_V1_Service: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._appliedControl != rhs_storage._appliedControl {return false}
         if _storage._pulledDigest != rhs_storage._pulledDigest {return false}
         if _storage._scheduleState != rhs_storage._scheduleState {return false}
+        if _storage._portNodeID != rhs_storage._portNodeID {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1286,6 +1286,9 @@ package nonisolated struct Warren_V1_ExecStart: Sendable {
   /// Clears the value of `size`. Subsequent reads from it will return its default value.
   package mutating func clearSize() {self._size = nil}
 
+  /// the answer is exit code 0 once it has started; needs feature level 11 on the node
+  package var detach: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2992,7 +2995,7 @@ nonisolated extension Warren_V1_ExecRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExecStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}service\0\u{1}command\0\u{1}env\0\u{3}working_directory\0\u{1}user\0\u{1}tty\0\u{1}size\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}service\0\u{1}command\0\u{1}env\0\u{3}working_directory\0\u{1}user\0\u{1}tty\0\u{1}size\0\u{1}detach\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3008,6 +3011,7 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
       case 6: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.tty) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._size) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.detach) }()
       default: break
       }
     }
@@ -3042,6 +3046,9 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._size {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if self.detach != false {
+      try visitor.visitSingularBoolField(value: self.detach, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3054,6 +3061,7 @@ nonisolated extension Warren_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.user != rhs.user {return false}
     if lhs.tty != rhs.tty {return false}
     if lhs._size != rhs._size {return false}
+    if lhs.detach != rhs.detach {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1055,11 +1055,22 @@ package nonisolated struct Warren_V1_CreateVolumeRequest: Sendable {
   /// Clears the value of `origin`. Subsequent reads from it will return its default value.
   package mutating func clearOrigin() {self._origin = nil}
 
+  /// makes it the anonymous volume of that slot; needs feature level 11
+  package var owner: Warren_V1_VolumeOwner {
+    get {_owner ?? Warren_V1_VolumeOwner()}
+    set {_owner = newValue}
+  }
+  /// Returns true if `owner` has been explicitly set.
+  package var hasOwner: Bool {self._owner != nil}
+  /// Clears the value of `owner`. Subsequent reads from it will return its default value.
+  package mutating func clearOwner() {self._owner = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _origin: Warren_V1_VolumeOrigin? = nil
+  fileprivate var _owner: Warren_V1_VolumeOwner? = nil
 }
 
 package nonisolated struct Warren_V1_CreateVolumeResponse: Sendable {
@@ -2896,7 +2907,7 @@ nonisolated extension Warren_V1_VolumeBinding: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateVolumeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{3}request_id\0\u{1}options\0\u{3}node_id\0\u{1}origin\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}driver\0\u{3}request_id\0\u{1}options\0\u{3}node_id\0\u{1}origin\0\u{1}owner\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2911,6 +2922,7 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
       case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.options) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._owner) }()
       default: break
       }
     }
@@ -2942,6 +2954,9 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
     try { if let v = self._origin {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._owner {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2953,6 +2968,7 @@ nonisolated extension Warren_V1_CreateVolumeRequest: SwiftProtobuf.Message, Swif
     if lhs.options != rhs.options {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs._origin != rhs._origin {return false}
+    if lhs._owner != rhs._owner {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

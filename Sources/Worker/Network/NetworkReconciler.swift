@@ -105,7 +105,8 @@ package struct NetworkReconciler: NodeReconciler {
       namespace: owner.task.spec.network == .host ? nil : network.namespacePath(owner.id),
       hostsFile: "\(files.directories.path(owner.id))/hosts",
       hostnameFile: "\(files.directories.path(container.id))/hostname",
-      resolvConfFile: "\(files.directories.path(owner.id))/resolv.conf")
+      resolvConfFile: "\(files.directories.path(owner.id))/resolv.conf",
+      markerFile: "\(files.directories.path(container.id))/\(HostFiles.marker)")
     let hostname = container.task.hostname(on: configuration.node)
     if spec.network == .host {
       await network.firewall.reservePorts(of: container.task, for: container.id)

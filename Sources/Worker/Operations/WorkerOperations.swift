@@ -93,8 +93,10 @@ package struct WorkerOperations: NodeOperations {
     return stream
   }
 
-  package func pruneImages() async throws -> (references: [String], freedBytes: Int64) {
-    try await runtime.client.whileAnswering { try await runtime.images.prune { try await imagesInUse() } }
+  package func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
+    try await runtime.client.whileAnswering {
+      try await runtime.images.prune(only: references) { try await imagesInUse() }
+    }
   }
 
   package func listPeers() async throws -> [MeshPeerStatus] { try await cluster?.peers() ?? [] }

@@ -9,6 +9,7 @@ package struct ContainerInputs: Sendable {
     package var hostsFile: String
     package var hostnameFile: String
     package var resolvConfFile: String
+    package var markerFile: String?
   }
 
   /// In addition to the task's own.

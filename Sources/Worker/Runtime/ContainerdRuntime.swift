@@ -157,6 +157,7 @@ package struct ContainerdRuntime: ContainerRuntime {
     recipe.network = network.namespace.map { .namespace(path: $0) } ?? .host
     recipe.hostsFile = network.hostsFile
     recipe.hostnameFile = network.hostnameFile
+    recipe.markerFile = network.markerFile
     recipe.resolvConfFile = network.resolvConfFile
     var memo = task
     memo.status.take(created)

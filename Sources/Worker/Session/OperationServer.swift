@@ -107,8 +107,8 @@ struct OperationServer: Sendable {
       let archive = try await operations.exportImage(image.reference)
       try await started(writer)
       for try await piece in archive { try await writer.write(.with { $0.archive = Data(piece) }) }
-    case .pruneImages:
-      let (references, freed) = try await operations.pruneImages()
+    case .pruneImages(let prune):
+      let (references, freed) = try await operations.pruneImages(only: prune.references)
       try await writer.write(
         .with {
           $0.pruned.references = references

@@ -84,7 +84,9 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
     }
   }
 
-  func pruneImages() async throws -> (references: [String], freedBytes: Int64) { (["b:1", "a:1"], 42) }
+  func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) {
+    (["b:1", "a:1"], 42)
+  }
 
   func usage() -> [ResourceUsage] {
     var usage = ResourceUsage()

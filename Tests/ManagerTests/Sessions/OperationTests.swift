@@ -91,7 +91,7 @@ import Worker
       for try await step in try await remote.pullImage("redis", login: nil) { progress.append(step) }
       #expect(progress.map(\.message) == ["pulling", "done"])
       #expect(progress.last?.image?.reference == "redis")
-      let pruned = try await remote.pruneImages()
+      let pruned = try await remote.pruneImages(only: [])
       #expect(pruned.references == ["b:1", "a:1"] && pruned.freedBytes == 42)
       #expect(try await remote.listPeers() == [MeshPeerStatus(peer: "edge-2", path: .relayed)])
       #expect(try await remote.usage().map { "\($0.owner?.stack ?? "machine") \($0.memoryBytes)" } == ["machine 0", "shop 4096"])
@@ -223,7 +223,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
   func listImages() async throws -> [NodeImage] { [] }
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] { [] }
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> { endless() }
-  func pruneImages() async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
+  func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) { ([], 0) }
   func probePorts(_ probes: [PortProbe]) -> [PortProbe] { [] }
   func probeAddress(_ ip: IPv4Address) -> AddressProbe { AddressProbe() }
   func listPeers() -> [MeshPeerStatus] { [] }

@@ -1,0 +1,129 @@
+package import ClusterModel
+import FoundationEssentials
+
+/// A container of Docker on this machine, from `docker inspect` or from the daemon's files.
+/// https://docs.docker.com/reference/api/engine/version/v1.44/#tag/Container/operation/ContainerInspect
+package struct DockerContainer: Sendable {
+  package struct Mount: Decodable, Sendable {
+    enum CodingKeys: String, CodingKey {
+      case type = "Type", name = "Name", source = "Source", target = "Destination", isWritable = "RW"
+    }
+
+    package var type: String
+    package var name: String?
+    package var source: String?
+    package var target: String
+    package var isWritable: Bool
+
+    package var volume: String? { type == "volume" ? name : nil }
+    package var writtenPath: String? { type == "bind" && isWritable ? source : nil }
+    package var isAnonymous: Bool { volume.map { $0.count == 64 && $0.allSatisfy(\.isHexDigit) } ?? false }
+  }
+
+  package var id: String
+  package var name: String
+  /// The image that it runs, which its tag may no longer mean.
+  package var imageID: String
+  package var image: String
+  package var labels: [String: String]
+  package var mounts: [Mount]
+  package var networks: [String]
+  package var ports: [PublishedPort]
+  package var isRunning: Bool
+  package var startedAt: String
+  /// As `docker update --restart` takes it.
+  package var restartPolicy: String
+  /// Only the daemon's files say.
+  package var wasStoppedManually: Bool?
+
+  package var project: String? { labels[ServiceSpec.projectLabel] }
+  package var service: String { labels["com.docker.compose.service"] ?? "" }
+  package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
+  package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
+
+  /// `always` and `on-failure` also start a container that `docker stop` has stopped.
+  package var startsAtBoot: Bool {
+    if restartPolicy == "unless-stopped" { return !(wasStoppedManually ?? !isRunning) }
+    return restartPolicy != "no"
+  }
+
+  package var isActive: Bool { isRunning || startsAtBoot }
+
+  /// Reads the output of `docker container inspect`.
+  package static func list(_ json: [UInt8]) throws -> [DockerContainer] {
+    try JSONDecoder().decode([Document].self, from: Data(json)).map { DockerContainer($0, $0.HostConfig) }
+  }
+
+  /// Reads `config.v2.json` and `hostconfig.json`.
+  init(config: Data, hostConfig: Data) throws {
+    self.init(
+      try JSONDecoder().decode(Document.self, from: config), try JSONDecoder().decode(Host.self, from: hostConfig))
+  }
+
+  private init(_ document: Document, _ host: Host?) {
+    id = document.Id ?? document.ID ?? ""
+    name = String(document.Name.trimmingPrefix("/"))
+    imageID = document.Image
+    image = document.Config.Image ?? ""
+    labels = document.Config.Labels ?? [:]
+    mounts = (document.Mounts ?? Array((document.MountPoints ?? [:]).values)).sorted { $0.target < $1.target }
+    networks = document.NetworkSettings?.Networks?.keys.sorted() ?? []
+    isRunning = document.State.Running
+    startedAt = document.State.StartedAt
+    wasStoppedManually = document.HasBeenManuallyStopped
+    let policy = host?.RestartPolicy?.Name ?? ""
+    let retries = host?.RestartPolicy?.MaximumRetryCount ?? 0
+    restartPolicy = policy.isEmpty ? "no" : retries > 0 ? "\(policy):\(retries)" : policy
+    ports = (host?.PortBindings ?? [:]).flatMap { port, bindings in
+      (bindings ?? []).compactMap { binding in
+        UInt16(binding.HostPort ?? "").map {
+          PublishedPort(
+            hostIP: binding.HostIp ?? "", hostPort: $0, containerPort: 0, transport: port.hasSuffix("udp") ? .udp : .tcp)
+        }
+      }
+    }
+  }
+
+  // The names are Docker's.
+
+  private struct Document: Decodable {
+    struct Configuration: Decodable {
+      let Image: String?
+      let Labels: [String: String]?
+    }
+    struct Status: Decodable {
+      let Running: Bool
+      let StartedAt: String
+    }
+    struct Endpoint: Decodable {}
+    struct Settings: Decodable { let Networks: [String: Endpoint]? }
+
+    let Name: String
+    let Image: String
+    let Config: Configuration
+    let State: Status
+    let NetworkSettings: Settings?
+    // Of the API.
+    let Id: String?
+    let Mounts: [Mount]?
+    let HostConfig: Host?
+    // Of the files.
+    let ID: String?
+    let MountPoints: [String: Mount]?
+    let HasBeenManuallyStopped: Bool?
+  }
+
+  private struct Host: Decodable {
+    struct Policy: Decodable {
+      let Name: String?
+      let MaximumRetryCount: Int?
+    }
+    struct Binding: Decodable {
+      let HostIp: String?
+      let HostPort: String?
+    }
+
+    let RestartPolicy: Policy?
+    let PortBindings: [String: [Binding]?]?
+  }
+}

@@ -1,0 +1,86 @@
+import ClusterModel
+import FoundationEssentials
+import Glibc
+
+/// Finds Docker on this machine without connecting to it. A connection would make systemd start a stopped daemon, and
+/// with it the containers.
+package struct DockerInstallation: Sendable {
+  /// Nil unless the daemon runs.
+  package let socket: String?
+  /// `DockerRootDir`.
+  package let root: String
+
+  /// Nil if there is neither a daemon nor its data.
+  package static func find() -> DockerInstallation? {
+    let environment = ProcessInfo.processInfo.environment
+    let snap = "/var/snap/docker"
+    var places: [(run: String, socket: String, config: String, root: String)] = [
+      ("/run", "/run/docker.sock", "/etc/docker", "/var/lib/docker"),
+      ("/run/snap.docker", "/run/docker.sock", "\(snap)/current/config", "\(snap)/common/var-lib-docker"),
+    ]
+    if let run = environment["XDG_RUNTIME_DIR"], let home = environment["HOME"] {
+      places.append((run, "\(run)/docker.sock", "\(home)/.config/docker", "\(home)/.local/share/docker"))
+    }
+    let found = places.map { place in
+      let arguments = daemonArguments(pidFile: "\(place.run)/docker.pid")
+      let config = value(of: "--config-file", in: arguments) ?? "\(place.config)/daemon.json"
+      let root = value(of: "--data-root", in: arguments) ?? dataRoot(inConfig: config) ?? place.root
+      return DockerInstallation(socket: arguments.isEmpty ? nil : place.socket, root: root)
+    }
+    return found.first { $0.socket != nil } ?? found.first { access($0.root, F_OK) == 0 }
+  }
+
+  /// Whether this user can read the daemon's files. Usually only root can.
+  package var isReadable: Bool { access(root, R_OK | X_OK) == 0 }
+
+  /// `isRunning` stays true after a power cut, and with `live-restore` it is true.
+  package var storedContainers: [DockerContainer] {
+    entries(of: "containers").compactMap { directory in
+      guard let config = FileManager.default.contents(atPath: "\(directory.path)/config.v2.json"),
+        let host = FileManager.default.contents(atPath: "\(directory.path)/hostconfig.json")
+      else { return nil }
+      return try? DockerContainer(config: config, hostConfig: host)
+    }
+  }
+
+  /// Without labels and options.
+  package var storedVolumes: [DockerVolume] {
+    entries(of: "volumes").map { DockerVolume(name: $0.name, mountpoint: "\($0.path)/_data") }
+      .filter { access($0.mountpoint, F_OK) == 0 }
+  }
+
+  /// `userns-remap` adds a level such as `200000.200000`.
+  private func entries(of section: String) -> [(name: String, path: String)] {
+    let remapped = Self.names(in: root).filter { $0.wholeMatch(of: /\d+\.\d+/) != nil }.map { "\(root)/\($0)" }
+    return ([root] + remapped).flatMap { root in
+      Self.names(in: "\(root)/\(section)").map { (name: $0, path: "\(root)/\(section)/\($0)") }
+    }
+  }
+
+  private static func names(in directory: String) -> [String] {
+    ((try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []).sorted()
+  }
+
+  /// Empty unless the process is a dockerd.
+  private static func daemonArguments(pidFile: String) -> [String] {
+    let read = { (path: String) in String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
+    }
+    guard let pid = Int(read(pidFile).prefix(while: \.isNumber)) else { return [] }
+    let arguments = read("/proc/\(pid)/cmdline").split(separator: "\0").map(String.init)
+    return arguments.first?.hasSuffix("dockerd") == true ? arguments : []
+  }
+
+  private static func value(of flag: String, in arguments: [String]) -> String? {
+    let joined = arguments.first { $0.hasPrefix("\(flag)=") }.map { String($0.dropFirst(flag.count + 1)) }
+    return joined ?? arguments.drop { $0 != flag }.dropFirst().first
+  }
+
+  private static func dataRoot(inConfig file: String) -> String? {
+    struct Config: Decodable {
+      enum CodingKeys: String, CodingKey { case root = "data-root" }
+
+      let root: String?
+    }
+    return FileManager.default.contents(atPath: file).flatMap { try? JSONDecoder().decode(Config.self, from: $0).root }
+  }
+}
