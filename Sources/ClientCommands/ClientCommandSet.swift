@@ -4,7 +4,7 @@ package import ArgumentParser
 package enum ClientCommandSet {
   package static var topLevel: [any ParsableCommand.Type] {
     [
-      ComposeGroup.self,
+      ComposeGroup.self, DockerGroup.self,
       StatusCommand.self, AlertCommand.self,
       StackCommand.self, ServiceCommand.self, ApplyCommand.self, TaskCommand.self, NodeCommand.self, ImageCommand.self,
       VolumeCommand.self, NetworkCommand.self, SecretCommand.self, ConfigCommand.self, RegistryCommand.self,

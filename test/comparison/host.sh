@@ -26,6 +26,22 @@ start_surroundings() {
   eventually 60 on_host curl -fsS outside.test:5000/v2/
 }
 
+# Needs programs.sh of test/e2e.
+unpack_docker() {
+  local package root compose
+  mkdir -p "$MACHINE"/{bin,.docker/cli-plugins}
+  for package in docker.io docker-cli docker-buildx; do
+    root=$("$E2E/../../scripts/debian-package.sh" $package sid)
+    find "$root/usr" -type f -executable -name 'docker*' -exec ln -st "$MACHINE/bin" {} +
+  done
+  compose=$(program docker-compose)
+  ln -s "$compose" "$MACHINE/bin"
+  ln -s /usr/bin/tini-static "$MACHINE/bin/docker-init"
+  # Docker runs iptables several times for each port. With the nftables backend, 1,000 ports block it for minutes.
+  ln -s /usr/sbin/iptables-legacy "$MACHINE/bin/iptables"
+  mv "$MACHINE/bin/docker-buildx" "$MACHINE/.docker/cli-plugins"
+  echo '{"features": {"containerd-snapshotter": true}}' >"$MACHINE/docker.json"
+}
 docker_start() {
   daemon docker dockerd --config-file "$MACHINE/docker.json" --data-root "$MACHINE/disk/docker"
   eventually 60 on_host docker info

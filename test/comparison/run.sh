@@ -37,22 +37,6 @@ trap 'exit 130' INT TERM
 # A failed case prints its own log.
 evidence() { :; }
 
-unpack_docker() {
-  local package root compose
-  mkdir -p "$MACHINE"/{bin,.docker/cli-plugins}
-  for package in docker.io docker-cli docker-buildx; do
-    root=$("$E2E/../../scripts/debian-package.sh" $package sid)
-    find "$root/usr" -type f -executable -name 'docker*' -exec ln -st "$MACHINE/bin" {} +
-  done
-  compose=$(program docker-compose)
-  ln -s "$compose" "$MACHINE/bin"
-  ln -s /usr/bin/tini-static "$MACHINE/bin/docker-init"
-  # Docker runs iptables several times for each port. With the nftables backend, 1,000 ports block it for minutes.
-  ln -s /usr/sbin/iptables-legacy "$MACHINE/bin/iptables"
-  mv "$MACHINE/bin/docker-buildx" "$MACHINE/.docker/cli-plugins"
-  echo '{"features": {"containerd-snapshotter": true}}' >"$MACHINE/docker.json"
-}
-
 # Warren prefers the other builders, so the test host hides them. buildah gets a store of its own.
 buildah_start() {
   mkdir -p /var/lib/containers "$MACHINE/disk/containers"

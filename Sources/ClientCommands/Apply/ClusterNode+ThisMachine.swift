@@ -18,4 +18,11 @@ extension ClusterNode {
 extension [ClusterNode] {
   var localNode: NodeID? { first(where: \.runsTasksOnThisMachine)?.id }
   var readyWorkers: [ClusterNode] { filter { $0.isWorker && $0.state == .ready } }
+
+  /// Where an image goes when no node is named: this machine's, if it has one.
+  func imageNode() throws(WarrenError) -> ClusterNode {
+    if let node = readyWorkers.first(where: \.runsTasksOnThisMachine) ?? readyWorkers.first { return node }
+    throw WarrenError(
+      .failedPrecondition, "no node that runs tasks is ready to take the images; see 'warren node list'")
+  }
 }

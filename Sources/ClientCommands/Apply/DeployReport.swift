@@ -37,6 +37,7 @@ struct DeployReport {
       try await awaitVerdict(on: results, findings: findings)
       let changed = results.filter { !$0.isUnchanged }.map(\.service)
       try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
+      try await notePortsElsewhere(of: changed)
       await client.noteHTTPS(of: results.map(\.service), after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }
     }
@@ -72,11 +73,38 @@ struct DeployReport {
     }
   }
 
+  /// A port on one address answers only on the node where its task runs.
+  private func notePortsElsewhere(of services: [Warren_V1_Service]) async throws {
+    let bound = try services.map { try ServiceSpec(wire: $0.spec) }.filter { !$0.task.addressBoundPorts.isEmpty }
+    if bound.isEmpty { return }
+    let nodes = try await client.clusterNodes(options.callOptions)
+    guard nodes.count(where: \.isWorker) > 1 else { return }
+    for spec in bound {
+      let tasks = try await client.allTasks(service: spec.name, currentOnly: true, options.callOptions)
+      let places = Set(tasks.map(\.nodeID)).subtracting([""]).sorted()
+      if places.isEmpty || places.contains(where: { $0 == nodes.localNode?.rawValue }) { continue }
+      let ports = spec.task.addressBoundPorts.map(\.hostAddress).joined(separator: ", ")
+      Terminal.notes(["\(ports) of \(spec.name) is published on node \(places.joined(separator: ", "))"])
+    }
+  }
+
   /// The prune waits for a rollout that is staged or keeps old tasks aside, which may take days.
   private func haveEndedRollouts(_ results: [ApplyResult]) async throws -> Bool {
     let ids = Set(results.map(\.service.id))
     return try await client.allServices(options.callOptions).allSatisfy {
       !ids.contains($0.id) || !$0.hasRollout || $0.rollout.state == .completed
+    }
+  }
+}
+
+extension Warren_V1_ApplyServicesResponse {
+  /// What a deploy has changed, on standard error, as Compose prints it.
+  func printNotes() {
+    for change in changes { Terminal.safeNote("✓ \(change.capitalizedFirst)") }
+    for result in results {
+      let name = result.service.spec.name
+      Terminal.note(result.effect == .started ? "✓ Service started: \(name)" : result.line(isOver: false))
+      result.service.assignedPortLines.forEach(Terminal.note)
     }
   }
 }

@@ -13,6 +13,8 @@ struct DeployRequest {
   var useLocal: [String] = []
   var prunes = false
   var reportsOrphans = true
+  /// Docker's copy of the project on this machine is no reason to stop.
+  var ignoresDocker = false
   /// The images that were built, by service.
   var images: [String: String] = [:]
   /// Without the services.

@@ -20,13 +20,15 @@ struct Deployment {
 
   /// All of `apply` and `stack deploy`.
   static func run(
-    _ request: DeployRequest, waits: Bool, _ options: GlobalOptions, _ format: OutputOptions
+    _ request: DeployRequest, waits: Bool, fromDocker: Bool = false, _ options: GlobalOptions, _ format: OutputOptions
   ) async throws {
     try request.check()
     let isText = format.isText
     let stack = request.documents.stack
     try await options.withClient { client in
+      if fromDocker, try await Takeover.run(request, client, options, waitOptions: options) { return }
       let deployment = try await Deployment(client, options)
+      try await deployment.checkDocker(request)
       var request = request
       if request.intent.builds, !request.isDryRun {
         let builder = ImageBuilder(client: client, options: options)
@@ -49,8 +51,25 @@ struct Deployment {
     }
   }
 
+  /// Call it before anything is built or sent.
+  func checkDocker(_ request: DeployRequest) async throws {
+    try await DockerGuard.check(request, on: nodes.first(where: \.runsTasksOnThisMachine), client, options)
+  }
+
+  /// Throws what the leader would refuse the request with, and prints nothing.
+  func check(_ request: DeployRequest) async throws {
+    let paths = try await readPaths(of: request.documents)
+    let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
+    let findings = try [Finding](wire: await send(wire, isDryRun: true).findings)
+    if let missing = findings.first(where: { $0.kind == .missingExternal }) {
+      throw WarrenError(.notFound, missing.text)
+    }
+  }
+
   func plan(_ request: DeployRequest) async throws -> ApplyPlan {
     let paths = try await readPaths(of: request.documents)
+    DeployRequest.print(paths.set.notes.dropFirst(request.documents.notes.count), as: "note: ")
+    DeployRequest.print(paths.set.warnings.dropFirst(request.documents.warnings.count), as: "warning: ")
     let wire = try request.wire(paths.set, paths: paths.mounted, localNode: nodes.localNode)
     let plan = try ApplyPlan(wire, paths: paths.mounted, preview: await send(wire, isDryRun: true))
     for spec in paths.set.services.map(\.spec)
@@ -85,10 +104,7 @@ struct Deployment {
     if let local, local.description.featureLevel >= .compose {
       home = LocalPaths.Home(node: local.id, isOnlyWorker: nodes.count { $0.isWorker } == 1)
     }
-    let paths = LocalPaths(set, records: records, home: home)
-    DeployRequest.print(paths.set.notes.dropFirst(documents.notes.count), as: "note: ")
-    DeployRequest.print(paths.set.warnings.dropFirst(documents.warnings.count), as: "warning: ")
-    return paths
+    return LocalPaths(set, records: records, home: home)
   }
 
   func show(_ plan: ApplyPlan, isText: Bool) async throws {

@@ -19,31 +19,38 @@ struct ImageBuilder {
   func build(_ services: [DeclaredService], _ nodes: [ClusterNode]) async throws -> [String: String] {
     let builds = services.compactMap { service in service.build.map { (service.spec.name, $0) } }
     if builds.isEmpty { return [:] }
-    guard let tool = Self.tools.first(where: LocalProgram.isInstalled) else {
-      throw WarrenError(
-        .failedPrecondition,
-        "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
-    }
-    let workers = nodes.readyWorkers
-    guard let node = workers.first(where: \.runsTasksOnThisMachine) ?? workers.first else {
-      throw WarrenError(.failedPrecondition, "no node that runs tasks is ready to take the images; see 'warren node list'")
-    }
-    var images: [String: String] = [:]
     let inventory = await ImageInventory(of: nodes, client)
+    var images: [String: String] = [:]
     for (name, build) in builds {
-      Terminal.note("Building \(name) with \(tool)")
-      images[name] = try await LocalProgram.withTemporaryDirectory { directory in
-        let image = try await self.build(build, of: name, with: tool, in: directory, inventory)
-        _ = try await client.loadImages(try ArchiveFile("\(directory)/image.tar"), on: node.id.rawValue, options.streamOptions)
-        return image
+      images[name] = try await self.build(build, of: name, nodes) {
+        inventory.reference(forBuild: $0, of: build.repository)
       }
     }
     return images
   }
 
+  /// - Parameter name: makes the image's name from the beginning of its id.
+  func build(
+    _ build: ImageBuild, of subject: String, _ nodes: [ClusterNode], name: (String) -> String
+  ) async throws -> String {
+    guard let tool = Self.tools.first(where: LocalProgram.isInstalled) else {
+      throw WarrenError(
+        .failedPrecondition,
+        "a build needs docker, podman or buildah, and none is installed; install one: apt-get install buildah")
+    }
+    let node = try nodes.imageNode()
+    Terminal.note("Building \(subject) with \(tool)")
+    return try await LocalProgram.withTemporaryDirectory { directory in
+      let image = try await self.build(build, of: subject, with: tool, in: directory, name)
+      _ = try await client.loadImages(
+        try ArchiveFile("\(directory)/image.tar"), on: node.id.rawValue, options.streamOptions)
+      return image
+    }
+  }
+
   /// Leaves `image.tar` in the directory.
   private func build(
-    _ build: ImageBuild, of service: String, with tool: String, in directory: String, _ inventory: ImageInventory
+    _ build: ImageBuild, of service: String, with tool: String, in directory: String, _ name: (String) -> String
   ) async throws -> String {
     let what = "build the image of \(service)"
     let values = build.variables.merging(self.variables) { $1 }
@@ -65,7 +72,7 @@ struct ImageBuilder {
     }
     try await LocalProgram.run(tool, arguments + [build.context], environment: environment, to: what)
     let id = String(try String(contentsOfFile: "\(directory)/id", encoding: .utf8).trimmingPrefix("sha256:").prefix(while: \.isHexDigit))
-    let image = inventory.reference(forBuild: String(id.prefix(12)), of: build.repository)
+    let image = name(String(id.prefix(12)))
     let archive = "\(directory)/image.tar"
     try await LocalProgram.run(tool, ["tag", temporaryName ?? id, image], to: what)
     if let temporaryName { try await LocalProgram.run(tool, ["rmi", temporaryName], to: what) }

@@ -54,3 +54,22 @@ extension ImageInventory {
     self.init(images: lists)
   }
 }
+
+extension WarrenClient {
+  /// Removes each copy from its node, unless a task there uses it.
+  func removeImages(
+    _ copies: [Warren_V1_Image], _ options: CallOptions
+  ) async throws -> (removed: [String], inUse: [String]) {
+    // An older manager would remove all unused images.
+    try await require(.verification, options)
+    var inUse: Set<String> = []
+    for (node, images) in Dictionary(grouping: copies, by: \.nodeID) {
+      var request = Warren_V1_PruneImagesRequest()
+      request.nodeID = node
+      request.references = images.map(\.reference)
+      let removed = try await call { [request] in try await $0.pruneImages(request, options: options) }.references
+      inUse.formUnion(Set(request.references).subtracting(removed))
+    }
+    return (Set(copies.map(\.reference)).subtracting(inUse).sorted(), inUse.sorted())
+  }
+}

@@ -1,23 +1,59 @@
 import ClusterModel
 import Foundation
+import ProgramSupport
 import Subprocess
 import SystemPackage
 
 /// Runs programs on the user's machine. All that they print goes to standard error, which keeps `-o json` clean.
 enum LocalProgram {
-  static func isInstalled(_ name: String) -> Bool {
-    (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").contains {
-      FileManager.default.isExecutableFile(atPath: "\($0)/\(name)")
+  /// Set for the programs that Warren runs, so that `warren docker` notices when it is one of them.
+  static let callerVariable = "WARREN_IS_CALLER"
+
+  /// The first program of this name in `PATH` that is not a link to Warren.
+  static func find(_ name: String) -> String? {
+    let own = "/proc/self/exe".realPath
+    let candidates = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map { "\($0)/\(name)" }
+    return candidates.first { path in
+      FileManager.default.isExecutableFile(atPath: path) && path.realPath != own && !path.realPath.hasSuffix("/warren")
     }
+  }
+
+  static func isInstalled(_ name: String) -> Bool { find(name) != nil }
+
+  /// Runs a program out of the reach of the terminal's Ctrl-C, and returns what it prints.
+  /// - Parameters:
+  ///   - tolerated: exit statuses that are no failure.
+  ///   - what: for the error, which has the program's last words.
+  @discardableResult
+  static func output(
+    _ name: String, _ arguments: [String], tolerating tolerated: Set<Int32> = [], to what: String
+  ) async throws -> [UInt8] {
+    guard let path = find(name) else {
+      throw WarrenError(.failedPrecondition, "cannot \(what); \(name) is not installed; install it")
+    }
+    var platform = PlatformOptions()
+    platform.processGroupID = 0
+    let result = try await Subprocess.run(
+      .path(FilePath(path)), arguments: Arguments(arguments),
+      environment: .inherit.updating([Environment.Key(stringLiteral: callerVariable): "1", "LC_ALL": "C"]),
+      platformOptions: platform, output: .bytes(limit: 256 << 20), error: .bytes(limit: 16 << 20))
+    try Task.checkCancellation()
+    if case .exited(let status) = result.terminationStatus, status == 0 || tolerated.contains(status) {
+      return result.standardOutput
+    }
+    let words = String(decoding: result.standardError, as: UTF8.self).split(separator: "\n").suffix(3)
+    throw WarrenError(.failedPrecondition, "cannot \(what); \(words.joined(separator: " ").clipped(toBytes: 1024))")
   }
 
   /// - Parameter what: for the error: `build the image of web`.
   static func run(_ name: String, _ arguments: [String], environment: [String: String] = [:], to what: String) async throws {
+    let environment = environment.merging([callerVariable: "1"]) { $1 }
     let variables = Dictionary(environment.map { (Environment.Key(stringLiteral: $0.key), Optional($0.value)) }) { $1 }
     let status: TerminationStatus
     do {
       status = try await Subprocess.run(
-        .name(name), arguments: Arguments(arguments), environment: .inherit.updating(variables),
+        find(name).map { .path(FilePath($0)) } ?? .name(name), arguments: Arguments(arguments),
+        environment: .inherit.updating(variables),
         output: .fileDescriptor(.standardError, closeAfterSpawningProcess: false),
         error: .fileDescriptor(.standardError, closeAfterSpawningProcess: false)
       ).terminationStatus
@@ -26,8 +62,10 @@ enum LocalProgram {
   }
 
   /// Only this user can enter it.
-  static func withTemporaryDirectory<Result>(_ body: (String) async throws -> Result) async throws -> Result {
-    let directory = FileManager.default.temporaryDirectory.appending(path: "warren-\(UUID())").path
+  static func withTemporaryDirectory<Result>(
+    in parent: String = FileManager.default.temporaryDirectory.path, _ body: (String) async throws -> Result
+  ) async throws -> Result {
+    let directory = "\(parent)/warren-\(UUID())"
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
     defer { try? FileManager.default.removeItem(atPath: directory) }
     return try await body(directory)

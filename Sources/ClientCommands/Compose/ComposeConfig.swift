@@ -25,6 +25,7 @@ struct ComposeConfig: AsyncParsableCommand {
   @Flag(help: "Print the names of the volumes.") var volumes = false
   @Flag(help: "Print the names of the networks.") var networks = false
   @Flag(help: "Print the names of the profiles.") var profiles = false
+  @Flag(help: .private) var asDocker = false
   @OptionGroup(title: "Project") var common: ProjectOptions
 
   func run() async throws {
@@ -49,7 +50,8 @@ struct ComposeConfig: AsyncParsableCommand {
     if images {
       return Self.lines(declared.services.filter { chosen.contains(project.key($0.spec.name)) }.map(\.image))
     }
-    let json = SafeText.escaped(try files.json(of: chosen))
+    let merged = try files.json(of: chosen)
+    let json = SafeText.escaped(asDocker ? try LongForms(project, declared).json(from: merged) : merged)
     return format == .json ? PrettyJSON.format(json) + "\n" : try Output.yaml(json)
   }
 

@@ -12,9 +12,12 @@ struct ComposeDown: AsyncParsableCommand {
       "warren compose down", "warren compose down --volumes --remove-orphans",
       note: "Volumes are kept without -v. External volumes and the data of paths are always kept."))
 
+  enum Images: String, Choice { case local, all }
+
   @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
   @Flag(name: .shortAndLong, help: "Also move the services' volumes to the trash.") var volumes = false
   @Flag(help: "Also delete the services that the file no longer has.") var removeOrphans = false
+  @Option(help: "Also remove images: those built without a name (local), or all.") var rmi: Images?
   @OptionGroup var stopping: StopTimeout
   @OptionGroup(title: "Project") var common: ProjectOptions
 
@@ -23,7 +26,7 @@ struct ComposeDown: AsyncParsableCommand {
     let project = try files?.project ?? Project(withoutFiles: common)
     let options = project.options
     let takesOrphans = try removeOrphans || files?.isOn("COMPOSE_REMOVE_ORPHANS") == true
-    let declared = volumes ? try files?.declared() : nil
+    let declared = volumes || rmi != nil ? try files?.declared() : nil
     try await options.withClient { client in
       let all = try await project.deployed(withOrphans: true, client)
       let chosen = Set(try await project.deployed(services, client).map(\.id))
@@ -50,10 +53,26 @@ struct ComposeDown: AsyncParsableCommand {
         let names = all.filter { !leaving.contains($0) }.map(\.spec.name).joined(separator: ", ")
         Terminal.notes(["the networks and \(names) stay; --remove-orphans and --profile '*' include them"])
       }
+      if rmi != nil {
+        let chosen = declared?.services.filter { services.isEmpty || services.contains(project.key($0.spec.name)) }
+        try await removeImages(of: chosen ?? [], and: leaving, options, client)
+      }
       guard volumes, !takesAllVolumes else { return }
       let rest = try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack)
       try await client.finish(rest, options.callOptions) { choice.contains($0) && $0.services.isEmpty }
     }
+  }
+
+  private func removeImages(
+    of declared: [DeclaredService], and deleted: [Warren_V1_Service], _ options: GlobalOptions, _ client: WarrenClient
+  ) async throws {
+    let names = rmi == .all ? declared.map(\.image) + deleted.map(\.spec.task.container.image) : []
+    let repositories = declared.filter { rmi == .all || !$0.namesImage }.compactMap(\.build?.repository)
+    let inventory = await ImageInventory(of: try await client.clusterNodes(options.callOptions), client)
+    let builds = inventory.images.filter { image in repositories.contains { image.reference.hasPrefix("\($0):") } }
+    let result = try await client.removeImages(names.flatMap(inventory.copies) + builds, options.callOptions)
+    for name in result.removed { Terminal.safeNote("✓ Image removed: \(name)") }
+    Terminal.notes(result.inUse.map { "image \($0) is kept, because a container uses it" })
   }
 
   private func deleteStack(_ project: Project, withVolumes: Bool, _ client: WarrenClient) async throws {

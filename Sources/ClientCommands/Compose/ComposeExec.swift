@@ -12,6 +12,7 @@ struct ComposeExec: AsyncParsableCommand {
   @Argument(help: "The service.") var service: String
   @Argument(help: "The command and its arguments.") var command: [String]
   @Option(help: "Number of the replica (default: the first that runs).") var index: Int?
+  @Flag(name: .shortAndLong, help: "Return once it has started, and drop its output.") var detach = false
   @OptionGroup var process: ProcessOptions
   @OptionGroup(title: "Project") var common: ProjectOptions
 
@@ -24,8 +25,9 @@ struct ComposeExec: AsyncParsableCommand {
       session.env = ProcessOptions.assignments(process.env)
       session.user = process.user
       session.workdir = process.workdir
-      session.tty = process.usesTerminal
-      session.passesInput = !process.noInteractive
+      session.tty = process.usesTerminal && !detach
+      session.passesInput = !process.noInteractive && !detach
+      session.detaches = detach
       return try await session.run(client: client, options: project.options)
     }
     throw ExitCode(status)

@@ -16,6 +16,7 @@ struct ComposeRun: AsyncParsableCommand {
   @Argument(help: "The command and its arguments (default: the service's).") var command: [String] = []
   @Flag(help: "Remove the container when it exits.") var rm = false
   @Flag(name: .shortAndLong, help: "Run in the background, and print the task's id.") var detach = false
+  @Option(help: "A name for the container, for 'warren docker'.") var name: String?
   @Option(help: "In place of the service's entrypoint.") var entrypoint: String?
   @Option(name: .shortAndLong, help: ArgumentHelp("Add a label.", valueName: "key=value")) var label: [String] = []
   @Option(name: .shortAndLong, help: ArgumentHelp("Add a mount.", valueName: "source:target")) var volume: [String] = []
@@ -31,7 +32,9 @@ struct ComposeRun: AsyncParsableCommand {
     let project = files.project
     let keys = try project.keys([service], withDependencies: !preparing.noDeps)
     let status = try await project.options.withClient { client in
-      let deploy = try await ProjectDeploy(files, keys: keys, preparing, client)
+      if let name { try await ContainerIndex(client, project.options).requireFree(name) }
+      let request = try ProjectDeploy.request(for: files, preparing)
+      let deploy = try await ProjectDeploy(request, in: project, keys: keys, preparing, client)
       let dependencies = keys.subtracting([service]).map(project.serviceName)
       if !dependencies.isEmpty {
         let committed = try await deploy.commit(.with { $0.names = dependencies })
@@ -55,7 +58,7 @@ struct ComposeRun: AsyncParsableCommand {
     run.env = process.env
     run.user = process.user
     run.workdir = process.workdir
-    run.labels = label
+    run.labels = label + (name.map { ["\(ServiceSpec.containerNameLabel)=\($0)"] } ?? [])
     run.volumes = volume
     run.publish = publish
     run.servicePorts = servicePorts

@@ -9,7 +9,7 @@ struct ComposeUp: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "up", abstract: "Create or update the services, and start them.",
     discussion: example(
-      "warren compose up -d", "warren compose up -d --build web", "warren compose up --wait",
+      "warren compose up -d", "warren compose up -d --build web", "warren compose up -d --from-docker",
       note: "Without -d it follows the logs, and Ctrl-C stops the services."))
 
   @Argument(help: "Services, as the Compose file names them (default: all).") var services: [String] = []
@@ -22,6 +22,7 @@ struct ComposeUp: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Run this many replicas (repeatable).", valueName: "service=count"))
   var scale: [String] = []
   @Flag(help: "Show what would change, and change nothing.") var dryRun = false
+  @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
   // It never asks.
   @Flag(name: .shortAndLong, help: .hidden) var yes = false
   @OptionGroup var preparing: PreparationOptions
@@ -34,6 +35,11 @@ struct ComposeUp: AsyncParsableCommand {
     _ = try replicas()
     if noRecreate, forceRecreate || alwaysRecreateDeps {
       throw ValidationError("--no-recreate contradicts --force-recreate and --always-recreate-deps; leave one out")
+    }
+    let changesImages = preparing.build || preparing.pull == .always
+    if fromDocker, isAttached && !dryRun || noStart || !services.isEmpty || changesImages || preparing.ignoreDocker {
+      throw ValidationError(
+        "--from-docker moves the whole project as it runs; use 'warren compose up -d --from-docker'")
     }
     if !isAttached, attaching.aborts(on: 1) {
       throw ValidationError("--exit-code-from and --abort-on-container-* cannot be combined with --detach or --wait")
@@ -68,9 +74,13 @@ struct ComposeUp: AsyncParsableCommand {
     let project = files.project
     let scope = try scope(in: project)
     try await project.options.withClient { client in
+      let request = try ProjectDeploy.request(
+        for: files, replicas: replicas(), preparing, runsOnce: attaching.exitCodeFrom, isDryRun: dryRun)
+      if fromDocker, try await Takeover.run(request, client, project.options, waitOptions: project.waitOptions) {
+        return
+      }
       let deploy = try await ProjectDeploy(
-        files, keys: Set(scope.names.map(project.key)), replicas: replicas(), preparing,
-        runsOnce: attaching.exitCodeFrom, isDryRun: dryRun, client)
+        request, in: project, keys: Set(scope.names.map(project.key)), preparing, client)
       if dryRun { return try await deploy.show(scope) }
       let attached = isAttached ? try await AttachedUp(project, attaching, client) : nil
       let committed = try await deploy.commit(scope)

@@ -9,11 +9,15 @@ struct ComposeVersion: AsyncParsableCommand {
 
   @Option(name: .shortAndLong, help: "How to print.") var format = RecordFormat.Plain.pretty
   @Flag(help: "Print the number only.") var short = false
+  @Flag(help: .private) var asDocker = false
   @OptionGroup(visibility: .hidden) var common: ProjectOptions
 
   func run() async throws {
-    let version = WarrenVersion.current
+    let version = asDocker ? DockerVersion.compose : WarrenVersion.current
     if short { return Terminal.line(version) }
-    Terminal.line(format == .json ? "{\"version\":\"v\(version)\"}" : "Warren Compose version v\(version)")
+    if format == .json { return Terminal.line("{\"version\":\"v\(version)\"}") }
+    Terminal.line(
+      asDocker
+        ? "Docker Compose version v\(version) (Warren \(WarrenVersion.current))" : "Warren Compose version v\(version)")
   }
 }

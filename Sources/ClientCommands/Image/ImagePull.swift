@@ -42,3 +42,28 @@ struct ImagePull: AsyncParsableCommand {
     return image
   }
 }
+
+extension WarrenClient {
+  /// - Parameter services: those whose next deploy takes the image.
+  func pull(
+    _ image: String, on nodes: [NodeID], for services: [String], isQuiet: Bool, _ options: GlobalOptions
+  ) async throws {
+    for node in nodes {
+      let request = Warren_V1_PullImageRequest.with {
+        $0.reference = image
+        $0.nodeID = node.rawValue
+        $0.forServices = services
+      }
+      try await stream { stub in
+        try await stub.pullImage(request, options: options.streamOptions) { response in
+          if isQuiet {
+            for try await _ in response.messages {}
+          } else {
+            _ = try await ImagePull.follow(response, name: image)
+          }
+        }
+      }
+    }
+    if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+  }
+}

@@ -17,9 +17,11 @@ struct ExecSession: Sendable {
   var workdir = ""
   var tty = false
   var passesInput = false
+  var detaches = false
 
   /// - Returns: the command's exit code.
   func run(client: WarrenClient, options: GlobalOptions) async throws -> Int32 {
+    if detaches { try await client.require(.verification, options.callOptions) }
     let task = choice == .any ? nil : try await choice.tasks(of: service, client: client, options: options).first
     let start = start(in: task?.id)
     let raw = tty && passesInput ? RawTerminal() : nil
@@ -48,6 +50,7 @@ struct ExecSession: Sendable {
     start.user = user
     start.workingDirectory = workdir
     start.tty = tty
+    start.detach = detaches
     if tty, let size = Self.terminalSize { start.size = size }
     return start
   }

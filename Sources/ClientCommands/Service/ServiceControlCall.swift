@@ -35,11 +35,22 @@ struct ServiceControlCall {
 
   /// As in Docker, SIGKILL leaves the services stopped, and any other signal is only sent.
   func kill(_ names: [String], signal: String) async throws {
-    if ["KILL", "SIGKILL", "9"].contains(signal.uppercased()) {
+    if Self.isKill(signal) {
       try await run(.kill, on: names)
     } else {
       try await send(signal, to: names)
     }
+  }
+
+  static func isKill(_ signal: String) -> Bool { ["KILL", "SIGKILL", "9"].contains(signal.uppercased()) }
+
+  func send(_ signal: String, toTask id: String) async throws {
+    let request = Warren_V1_SignalTaskRequest.with {
+      $0.task = id
+      $0.signal = signal
+    }
+    // Not retried: a second signal may mean something else.
+    _ = try await client.stream { try await $0.signalTask(request, options: options.callOptions) }
   }
 
   /// Signals the first process of each running task. A task that cannot be reached does not keep it from the others.
@@ -49,13 +60,8 @@ struct ServiceControlCall {
     if tasks.isEmpty { return Terminal.note("No task is running; no signal was sent") }
     var failure: WarrenError?
     for task in tasks {
-      let request = Warren_V1_SignalTaskRequest.with {
-        $0.task = task.id
-        $0.signal = signal
-      }
       do {
-        // Not retried: a second signal may mean something else.
-        _ = try await client.stream { try await $0.signalTask(request, options: options.callOptions) }
+        try await send(signal, toTask: task.id)
         Terminal.note("✓ Signal \(signal) sent: \(task.displayName)")
       } catch let error as WarrenError { failure = failure ?? error }
     }

@@ -14,14 +14,24 @@ struct StackDeployCommand: AsyncParsableCommand {
   @OptionGroup var compose: ComposeOptions
   @OptionGroup var deploying: DeployOptions
   @Flag(help: "Delete the stack's services, networks, secrets and configs that the files no longer have. Volumes are kept.") var prune = false
+  @Flag(help: "Take the project over from Docker on this machine, with its images and volumes.") var fromDocker = false
+  @Flag(help: "Go on although Docker has the project on this machine.") var ignoreDocker = false
   // Logins are the cluster's, so Swarm's flag has nothing to do.
   @Flag(help: .hidden) var withRegistryAuth = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
 
+  func validate() throws {
+    if fromDocker, ignoreDocker || deploying.build || waiting.detach || !format.isText {
+      throw ValidationError("--from-docker takes none of --ignore-docker, --build, --detach, --output and --quiet")
+    }
+  }
+
   func run() async throws {
     let set = try compose.reader.readStack(stack.name, from: try stack.sources(compose.reader))
-    try await Deployment.run(deploying.request(for: set, prunes: prune), waits: !waiting.detach, options, format)
+    var request = deploying.request(for: set, prunes: prune)
+    request.ignoresDocker = ignoreDocker
+    try await Deployment.run(request, waits: !waiting.detach, fromDocker: fromDocker, options, format)
   }
 }

@@ -41,7 +41,7 @@ package struct Containers: Sendable {
   }
 
   private func listOnce() async throws -> [ContainerInfo] {
-    async let containers = records()
+    async let containers = client.containerRecords()
     async let tasks = client.unary("list the tasks", client.tasks.list).tasks
     async let snapshots = snapshots(labelled: Self.containerLabel)
     return try await ContainerInfo.merge(containers: containers, tasks: tasks, snapshots: snapshots)
@@ -100,17 +100,6 @@ package struct Containers: Sendable {
     try await client.unary("read the container \(id)", client.containers.get) { $0.id = id }.container
   }
 
-  /// One by one: together they may be more than a message can hold.
-  private func records() async throws -> [Containerd_Services_Containers_V1_Container] {
-    try await client.call("list the containers") { metadata, options in
-      try await client.containers.listStream(.init(), metadata: metadata, options: options) { response in
-        var containers: [Containerd_Services_Containers_V1_Container] = []
-        for try await message in response.messages { containers.append(message.container) }
-        return containers
-      }
-    }
-  }
-
   private func stopSignal(_ id: String) async throws -> Signal {
     let label = try await unlessMissing { try await record(id).labels[Self.stopSignalLabel] } ?? nil
     return label.flatMap { try? Signal($0) } ?? .terminate
@@ -135,5 +124,18 @@ package struct Containers: Sendable {
       }
     }
     return result
+  }
+}
+
+extension ContainerdClient {
+  /// One by one: together they may be more than a message can hold.
+  func containerRecords() async throws -> [Containerd_Services_Containers_V1_Container] {
+    try await call("list the containers") { metadata, options in
+      try await self.containers.listStream(.init(), metadata: metadata, options: options) { response in
+        var containers: [Containerd_Services_Containers_V1_Container] = []
+        for try await message in response.messages { containers.append(message.container) }
+        return containers
+      }
+    }
   }
 }

@@ -9,6 +9,11 @@ package struct ImageBuild: Sendable {
   package private(set) var variables: [String: String] = [:]
   package private(set) var inlineDockerfile: String?
 
+  package init(repository: String, context: String) {
+    self.repository = repository
+    self.context = context
+  }
+
   init(_ value: DocumentValue, _ reading: ComposeReading) throws {
     let value = try ComposeMerge.longForm(of: value, "build")
     let given = try value.field("context") ?? value.replaced(by: .text("."))

@@ -6,7 +6,9 @@ import HostNetwork
 package enum Doctor {
   /// - Parameter settings: those on the command line; the others come from the data directory.
   package static func checks(dataDir: String, settings: DaemonSettings) async throws -> [DoctorCheck] {
-    DoctorRules.checks(await (try probe(dataDir, settings)).facts())
+    let probe = try probe(dataDir, settings)
+    let machine = DoctorRules.checks(await probe.facts())
+    return await machine + DockerCheck.checks(containerdSocket: probe.containerdSocket)
   }
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {

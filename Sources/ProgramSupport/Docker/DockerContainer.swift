@@ -78,7 +78,8 @@ package struct DockerContainer: Sendable {
       (bindings ?? []).compactMap { binding in
         UInt16(binding.HostPort ?? "").map {
           PublishedPort(
-            hostIP: binding.HostIp ?? "", hostPort: $0, containerPort: 0, transport: port.hasSuffix("udp") ? .udp : .tcp)
+            hostIP: binding.HostIp ?? "", hostPort: $0, containerPort: 0, transport: port.hasSuffix("udp") ? .udp : .tcp
+          )
         }
       }
     }

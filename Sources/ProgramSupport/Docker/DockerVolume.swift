@@ -21,6 +21,7 @@ package struct DockerVolume: Decodable, Sendable {
   /// True also when this user cannot look.
   package var mayHaveData: Bool {
     if driver != "local" { return true }
-    return options?.isEmpty != false && (try? FileManager.default.contentsOfDirectory(atPath: mountpoint))?.isEmpty != true
+    return options?.isEmpty != false
+      && (try? FileManager.default.contentsOfDirectory(atPath: mountpoint))?.isEmpty != true
   }
 }

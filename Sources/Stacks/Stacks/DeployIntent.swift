@@ -98,7 +98,9 @@ struct DeployIntent: Sendable {
   /// Services of other stacks that have had one name since before it was recorded keep it.
   private static func requireFreeContainerName(for spec: ServiceSpec, in view: StoreView) throws(WarrenError) {
     guard let name = spec.containerName,
-      let other = view.services.first(where: { !$0.deleting && $0.spec.stack != spec.stack && $0.spec.containerName == name })
+      let other = view.services.first(where: {
+        !$0.deleting && $0.spec.stack != spec.stack && $0.spec.containerName == name
+      })
     else { return }
     throw WarrenError(
       .alreadyExists,

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034 # for shared.sh
 COMPOSE=(docker-compose)
 
+long_config() { docker-compose config "$@"; }
 up() {
   [ "${1:-}" != --no-wait ] || shift
   docker-compose up -d "$@" >&2 || return 1

@@ -3,6 +3,8 @@
 # shellcheck disable=SC2034 # for shared.sh
 COMPOSE=("$WARREN" compose)
 
+docker() { "$WARREN" docker "$@"; }
+long_config() { docker compose config "$@"; }
 up() {
   [ "${1:-}" != --wait ] || shift
   "$WARREN" stack deploy "${@/#--no-wait/--detach}" >&2 || return 1

@@ -6,8 +6,8 @@ import CommandKit
 package enum ComposeCommandLine {
   /// Compose's other commands, and the nearest thing to each.
   private static let alternatives = [
-    "attach": "compose logs -f", "create": "compose up --no-start", "events": "events -f", "pause": "compose stop",
-    "rm": "compose down SERVICE", "scale": "compose up -d --scale SERVICE=N", "stats": "stats",
+    "attach": "compose logs -f", "events": "events -f", "pause": "compose stop",
+    "scale": "compose up -d --scale SERVICE=N", "stats": "stats",
     "unpause": "compose start", "volumes": "volume list", "wait": "compose up --exit-code-from SERVICE",
     "watch": "compose up -d --build", "export": "compose cp SERVICE:/ -", "push": "compose build",
   ]
@@ -30,16 +30,8 @@ package enum ComposeCommandLine {
     }
     guard let command = ComposeGroup.subcommand(named: verb) else { return ["compose", verb] }
     let table = try FlagTable(command, path: "warren compose \(verb)")
-    var options = try table.take(from: &leading) + table.take(from: &words)
-    var positionals: [String] = []
-    while let word = words.popFirst(), word != "--" {
-      positionals.append(word)
-      // All that follows the service is the container's command.
-      if verb == "exec" || verb == "run" { break }
-      options += try table.take(from: &words)
-    }
-    positionals += words
-    return ["compose", verb] + options + (positionals.isEmpty ? [] : ["--"] + positionals)
+    let options = try table.take(from: &leading)
+    return try ["compose", verb] + options + table.normalized(words, endsAtArgument: verb == "exec" || verb == "run")
   }
 
   /// Compose has one status for all of its own errors.

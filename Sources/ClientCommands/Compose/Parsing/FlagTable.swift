@@ -25,11 +25,8 @@ struct FlagTable {
   }
 
   private let path: String
-  /// By spelling. A command's own `-f` and `-p` replace these.
-  private var entries = [
-    "-f": Entry(name: "--file", takesValue: true), "-p": Entry(name: "--project-name", takesValue: true),
-    "--version": Entry(name: "--version", takesValue: false),
-  ]
+  /// By spelling.
+  private var entries = ["--version": Entry(name: "--version", takesValue: false)]
 
   /// - Parameter path: the command, for errors.
   init(_ command: any ParsableArguments.Type, path: String) throws {
@@ -39,6 +36,25 @@ struct FlagTable {
       guard let name = spellings.first(where: { $0.hasPrefix("--") }) else { continue }
       for spelling in spellings { entries[spelling] = Entry(name: name, takesValue: argument.kind == "option") }
     }
+    // Compose's, unless the command has its own.
+    for (short, long) in [("-f", "--file"), ("-p", "--project-name")] {
+      entries[short] = entries[short] ?? entries[long]
+    }
+  }
+
+  /// The options under their long names, then `--` and the arguments.
+  /// - Parameter endsAtArgument: all that follows the first argument is a container's command.
+  func normalized(_ words: ArraySlice<String>, endsAtArgument: Bool) throws(WarrenError) -> [String] {
+    var words = words
+    var options = try take(from: &words)
+    var positionals: [String] = []
+    while let word = words.popFirst(), word != "--" {
+      positionals.append(word)
+      if endsAtArgument { break }
+      options += try take(from: &words)
+    }
+    positionals += words
+    return options + (positionals.isEmpty ? [] : ["--"] + positionals)
   }
 
   /// Removes the options at the front of `words`, and returns them under their long names.

@@ -58,10 +58,16 @@ struct Project: Sendable {
   {
     let only = services.count == 1 ? services[0].id : ""
     let tasks = try await client.allTasks(service: only, currentOnly: false, options.callOptions)
-    let byService = Dictionary(grouping: try tasks.map { try ClusterTask(wire: $0) }, by: \.serviceID.rawValue)
+    return containers(of: services, among: try tasks.map { try ClusterTask(wire: $0) }, withOneOffs: withOneOffs)
+  }
+
+  func containers(of services: [Warren_V1_Service], among tasks: [ClusterTask], withOneOffs: Bool) -> [ProjectContainer]
+  {
+    let byService = Dictionary(grouping: tasks, by: \.serviceID.rawValue)
     return services.flatMap { service in
       byService[service.id, default: []].filter { $0.isOneOff ? withOneOffs : $0.desiredState == .running }
-        .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }.map { ProjectContainer($0, in: self) }
+        .sorted { ($0.slot, $0.id) < ($1.slot, $1.id) }
+        .map { ProjectContainer($0, in: self, serviceLabels: service.spec.labels) }
     }
   }
 
@@ -86,7 +92,8 @@ struct Project: Sendable {
     for name in names { Terminal.note("✓ Service \(result): \(name)") }
   }
 
-  func delete(_ services: [Warren_V1_Service], _ client: WarrenClient) async throws {
+  func delete(_ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient) async throws
+  {
     // Those that wait go first, because deleting what they wait for would start them.
     for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
       _ = try await client.delete(service, options.callOptions)
@@ -95,6 +102,10 @@ struct Project: Sendable {
       try await client.waitUntilGone(service, options)
       Terminal.note("✓ Service deleted: \(service.spec.name)")
     }
+    guard withAnonymousVolumes else { return }
+    let names = services.map(\.spec.name)
+    let anonymous = try await client.volumesIfAny(options.callOptions).filter { names.contains($0.owner.serviceName) }
+    try await client.finish(anonymous, options.callOptions) { $0.services.isEmpty }
   }
 
   private static func require(_ named: [String], among keys: [String]) throws(WarrenError) {

@@ -13,17 +13,24 @@ struct ProjectContainer: Sendable {
   let project: String
   let service: String
   let name: String
+  let labels: [String: String]
 
-  init(_ task: ClusterTask, in project: Project) {
+  /// - Parameter project: one without a name for a service that is in no stack.
+  init(_ task: ClusterTask, in project: Project, serviceLabels: [String: String] = [:]) {
     self.task = task
     self.project = project.name
-    service = project.key(task.serviceName)
+    service = project.name.isEmpty ? task.serviceName : project.key(task.serviceName)
+    let prefix = project.name.isEmpty ? service : "\(project.name)-\(service)"
     let number = task.slot > 0 ? "\(task.slot)" : task.nodeID?.rawValue ?? "0"
     if task.run != nil {
-      name = "\(project.name)-\(service)-run-\(task.id)"
+      name = task.spec.container.labels[ServiceSpec.containerNameLabel] ?? "\(prefix)-run-\(task.id)"
     } else {
-      name = project.entry(service)?.containerName ?? "\(project.name)-\(service)-\(number)"
+      let stated = project.entry(service)?.containerName ?? serviceLabels[ServiceSpec.containerNameLabel]
+      let plain = stated ?? (project.name.isEmpty ? service : nil)
+      name = (task.slot == 1 ? plain : nil) ?? "\(prefix)-\(number)"
     }
+    labels = (project.name.isEmpty ? [:] : task.composeLabels(project: project.name))
+      .merging(task.spec.container.labels) { $1 }.merging(serviceLabels) { $1 }
   }
 
   var state: State {
@@ -37,7 +44,7 @@ struct ProjectContainer: Sendable {
   var hasExitedOnce: Bool { task.status.lastExit.map { $0.cause != .couldNotStart } ?? false }
   var exitCode: Int32 { state == .running ? 0 : task.status.lastExit?.code ?? 0 }
   var ports: [PublishedPort] { state == .running ? task.spec.ports : [] }
-  private var health: String { task.status.health.flatMap { state == .running ? "\($0.state)" : nil } ?? "" }
+  var health: String { task.status.health.flatMap { state == .running ? "\($0.state)" : nil } ?? "" }
 
   private var statusText: String {
     let age = TimeText.age(of: task.status.since.wire)
@@ -55,7 +62,7 @@ struct ProjectContainer: Sendable {
     let node = task.nodeID?.rawValue ?? ""
     var command = ((container.entrypoint ?? []) + container.args).joined(separator: " ")
     if truncates, command.count > 20 { command = command.prefix(19) + "…" }
-    let labels = container.labels.map { "\($0.key)=\($0.value)" }.sorted()
+    let labels = labels.map { "\($0.key)=\($0.value)" }.sorted()
     let portTexts = ports.map { "\($0.hostAddress)->\($0.containerPort)/\($0.transport)" }
     var record = Google_Protobuf_Struct(texts: [
       "ID": task.id.rawValue, "Name": name, "Names": name, "Project": project, "Service": service, "Node": node,

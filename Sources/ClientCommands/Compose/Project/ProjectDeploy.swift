@@ -11,17 +11,31 @@ struct ProjectDeploy {
   private let deployment: Deployment
   private let request: DeployRequest
 
-  /// Checks the files, and prepares the images of `keys`.
+  /// Prepares the images of `keys`.
+  /// - Parameter request: from `request(for:)`.
+  init(
+    _ request: DeployRequest, in project: Project, keys: Set<String>, _ preparing: PreparationOptions,
+    _ client: WarrenClient
+  ) async throws {
+    self.project = project
+    self.client = client
+    deployment = try await Deployment(client, project.options)
+    try await deployment.checkDocker(request)
+    var request = request
+    request.images = try await ProjectImages(request.documents, in: project, client)
+      .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: request.isDryRun)
+    self.request = request
+  }
+
+  /// Reads and checks the files.
   /// - Parameters:
   ///   - replicas: by key, in place of the file's.
   ///   - runsOnce: the key of a service whose first exit is the result, so that a failure is not restarted.
-  init(
-    _ files: ProjectFiles, keys: Set<String>, replicas: [String: Int] = [:], _ preparing: PreparationOptions,
-    runsOnce: String? = nil, isDryRun: Bool = false, _ client: WarrenClient
-  ) async throws {
+  static func request(
+    for files: ProjectFiles, replicas: [String: Int] = [:], _ preparing: PreparationOptions, runsOnce: String? = nil,
+    isDryRun: Bool = false
+  ) throws -> DeployRequest {
     let project = files.project
-    self.project = project
-    self.client = client
     var declared = try files.declared()
     for (index, spec) in declared.services.map(\.spec).enumerated() {
       if project.key(spec.name) == runsOnce { declared.services[index].spec.task.restart.condition = .none }
@@ -40,11 +54,9 @@ struct ProjectDeploy {
     request.intent.startExited = true
     // Only a pull moves a tag, so that `down` and `up` do not upgrade a database.
     request.intent.pullMissing = true
+    request.ignoresDocker = preparing.ignoreDocker
     try request.check()
-    deployment = try await Deployment(client, project.options)
-    request.images = try await ProjectImages(declared, in: project, client)
-      .prepare(Set(keys.map(project.serviceName)), preparing, isDryRun: isDryRun)
-    self.request = request
+    return request
   }
 
   func show(_ scope: Warren_V1_DeployScope) async throws { try await deployment.show(plan(scope), isText: true) }
@@ -68,12 +80,7 @@ struct ProjectDeploy {
 
   func commit(_ scope: Warren_V1_DeployScope) async throws -> Warren_V1_ApplyServicesResponse {
     let response = try await deployment.commit(plan(scope))
-    for change in response.changes { Terminal.safeNote("✓ \(change.capitalizedFirst)") }
-    for result in response.results {
-      let name = result.service.spec.name
-      Terminal.note(result.effect == .started ? "✓ Service started: \(name)" : result.line(isOver: false))
-      result.service.assignedPortLines.forEach(Terminal.note)
-    }
+    response.printNotes()
     return response
   }
 

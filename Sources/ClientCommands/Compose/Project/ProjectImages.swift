@@ -1,6 +1,5 @@
 import ClusterModel
 import CommandKit
-import GRPCCore
 import Manifests
 import WarrenAPI
 import WarrenProto
@@ -83,24 +82,9 @@ struct ProjectImages {
       throw WarrenError(.unavailable, "no node that runs tasks is ready to pull \(image); see 'warren node list'")
     }
     let targets = ready.map(\.id).filter(holders.contains)
-    let options = project.options.streamOptions
-    for node in targets.isEmpty ? [fallback] : targets {
-      let request = Warren_V1_PullImageRequest.with {
-        $0.reference = image
-        $0.nodeID = node.rawValue
-        $0.forServices = users + declared.disabledServices
-      }
-      try await client.stream { stub in
-        try await stub.pullImage(request, options: options) { response in
-          if isQuiet {
-            for try await _ in response.messages {}
-          } else {
-            _ = try await ImagePull.follow(response, name: image)
-          }
-        }
-      }
-    }
-    if !isQuiet { Terminal.note("✓ Image pulled: \(image)") }
+    try await client.pull(
+      image, on: targets.isEmpty ? [fallback] : targets, for: users + declared.disabledServices, isQuiet: isQuiet,
+      project.options)
   }
 }
 

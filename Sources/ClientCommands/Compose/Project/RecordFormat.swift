@@ -2,17 +2,21 @@ import ClusterModel
 import CommandKit
 import SwiftProtobuf
 
-/// Compose's `--format`. Of Go's templates it knows `{{.Field}}`, `{{json .Field}}` and `{{json .}}`.
+/// The `--format` of Compose and Docker. Of Go's templates it knows `{{.Field.Field}}`, `{{index .Field "key"}}`,
+/// `{{.Label "key"}}` and `{{.}}`, each also after `json`.
 enum RecordFormat {
   /// For the commands that take no template.
   enum Plain: String, Choice { case table, pretty, json }
 
-  static func render(_ records: [Google_Protobuf_Struct], template: String) throws -> String {
+  /// - Parameter titles: of the columns that are not named after their fields.
+  static func render(
+    _ records: [Google_Protobuf_Struct], template: String, titles: [String: String] = ["RunningFor": "CREATED"]
+  ) throws -> String {
     let template = template.replacing("\\t", with: "\t").replacing("\\n", with: "\n")
     guard template.hasPrefix("table") else { return try records.map { try expand(template, $0) + "\n" }.joined() }
     let columns = template.dropFirst("table".count).drop { $0 == " " }.split(separator: "\t").map(String.init)
     let header = columns.map { column in
-      column.replacing(/\{\{[^.}]*\.(\w*) *\}\}/) { $0.1 == "RunningFor" ? "CREATED" : $0.1.uppercased() }
+      column.replacing(/\{\{[^.}]*\.(\w*) *\}\}/) { titles[String($0.1)] ?? $0.1.uppercased() }
     }
     return TextTable.render(header: header, rows: try records.map { row in try columns.map { try expand($0, row) } })
   }
@@ -22,12 +26,12 @@ enum RecordFormat {
   }
 
   /// Protobuf would print 80 as 80.0, which Go does not read as an integer.
-  private static func json(_ value: Google_Protobuf_Value) throws -> String {
+  static func json(_ value: Google_Protobuf_Value) throws -> String {
     switch value.kind {
     case .numberValue(let number): return "\(Int64(number))"
     case .listValue(let list): return "[\(try list.values.map(json).joined(separator: ","))]"
     case .structValue(let record):
-      let fields = try record.fields.sorted(on: \.key).map { "\"\($0.key)\":\(try json($0.value))" }
+      let fields = try record.fields.sorted(on: \.key).map { "\(try json(.init($0.key))):\(try json($0.value))" }
       return "{\(fields.joined(separator: ","))}"
     default: return try Output.json(value)
     }
@@ -35,8 +39,7 @@ enum RecordFormat {
 
   private static func expand(_ template: String, _ record: Google_Protobuf_Struct) throws -> String {
     try template.replacing(/\{\{(.*?)\}\}/) { match -> String in
-      guard let action = match.1.wholeMatch(of: /\s*(json\s+)?\.(\w*)\s*/),
-        let value = action.2.isEmpty ? .init(structValue: record) : record[String(action.2)]
+      guard let action = match.1.wholeMatch(of: /\s*(json\s+)?(.*?)\s*/), let value = value(of: action.2, in: record)
       else {
         let fields = record.fields.keys.sorted().joined(separator: ", ")
         throw WarrenError(.invalidArgument, "--format does not support \(match.0); use {{.FIELD}} with \(fields)")
@@ -45,4 +48,26 @@ enum RecordFormat {
       return TextTable.singleLine(text)
     }
   }
+
+  private static func value(of expression: Substring, in record: Google_Protobuf_Struct) -> Google_Protobuf_Value? {
+    if let label = expression.wholeMatch(of: /\.Label\s+"([^"]*)"/), let labels = record["Labels"]?.stringValue {
+      let pair = labels.split(separator: ",").first { $0.hasPrefix("\(label.1)=") }
+      return .init(stringValue: pair.map { String($0).keyAndValue.value } ?? "")
+    }
+    if let index = expression.wholeMatch(of: /index\s+(\S+)\s+"([^"]*)"/) {
+      return value(of: index.1, in: record).map { $0.structValue[String(index.2)] ?? "" }
+    }
+    guard expression.wholeMatch(of: /\.[\w.]*/) != nil else { return nil }
+    return expression.split(separator: ".").reduce(.init(structValue: record)) { $0?.structValue[String($1)] }
+  }
+}
+
+extension Google_Protobuf_Value {
+  init(_ text: String) { self.init(stringValue: text) }
+  init(_ flag: Bool) { self.init(boolValue: flag) }
+  init(_ number: some BinaryInteger) { self.init(numberValue: Double(number)) }
+  init(list: [Google_Protobuf_Value]) { self.init(listValue: .init(values: list)) }
+  init(texts: [String]) { self.init(list: texts.map { .init($0) }) }
+  init(texts: [String: String]) { self.init(structValue: .init(texts: texts)) }
+  init(fields: [String: Google_Protobuf_Value]) { self.init(structValue: .init(fields: fields)) }
 }

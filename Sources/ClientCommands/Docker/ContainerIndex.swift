@@ -1,0 +1,93 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+/// All tasks of the cluster as Docker's containers.
+struct ContainerIndex {
+  let client: WarrenClient
+  let options: GlobalOptions
+  let services: [Warren_V1_Service]
+  let nodes: [ClusterNode]
+  /// The newest first.
+  let containers: [ProjectContainer]
+
+  /// For what `Project` does to services of any stack.
+  var project: Project { Project(name: "", outline: nil, options: options) }
+
+  init(_ client: WarrenClient, _ options: GlobalOptions) async throws {
+    self.client = client
+    self.options = options
+    services = try await client.allServices(options.callOptions)
+    nodes = try await client.clusterNodes(options.callOptions)
+    let tasks = try await client.allTasks(service: "", currentOnly: false, options.callOptions)
+      .map { try ClusterTask(wire: $0) }
+    containers = Dictionary(grouping: services) { $0.stack ?? "" }.flatMap { stack, services in
+      Project(name: stack, outline: nil, options: options).containers(of: services, among: tasks, withOneOffs: true)
+    }.sorted { ($1.task.meta.createdAt, $0.name) < ($0.task.meta.createdAt, $1.name) }
+  }
+
+  static func connected<Result: Sendable>(_ body: (ContainerIndex) async throws -> Result) async throws -> Result {
+    let options = try GlobalOptions.parse([])
+    return try await options.withClient { try await body(try await ContainerIndex($0, options)) }
+  }
+
+  /// By its name, by its service's if that has one replica, or by the beginning of its id.
+  func lookUp(_ text: String) throws(WarrenError) -> ProjectContainer? {
+    let name = String(text.trimmingPrefix("/"))
+    let tests: [(ProjectContainer) -> Bool] = [
+      { $0.name == name }, { $0.task.serviceName == name && $0.task.run == nil },
+      { !name.isEmpty && $0.task.id.rawValue.hasPrefix(name) },
+    ]
+    guard let found = tests.map({ containers.filter($0) }).first(where: { !$0.isEmpty }) else { return nil }
+    // During an update a slot has two tasks.
+    if Set(found.map { "\($0.task.serviceID) \($0.name)" }).count == 1 {
+      return found.first { $0.state == .running } ?? found.first
+    }
+    let ids = found.prefix(3).map(\.task.id.rawValue).joined(separator: ", ")
+    throw WarrenError(.invalidArgument, "\(text.quoted) means \(found.count) containers; use an id, such as \(ids)")
+  }
+
+  func find(_ text: String) throws(WarrenError) -> ProjectContainer {
+    if let container = try lookUp(text) { return container }
+    throw WarrenError(.notFound, "No such container: \(text); see 'warren docker ps -a'")
+  }
+
+  func requireFree(_ name: String) throws(WarrenError) {
+    guard containers.contains(where: { $0.name == name }) else { return }
+    throw WarrenError(
+      .alreadyExists, "the container name \(name.quoted) is in use; run 'warren docker rm \(name)' first")
+  }
+
+  func isAway(_ container: ProjectContainer) -> Bool {
+    container.state != .exited && nodes.contains { $0.id == container.task.nodeID && $0.state == .down }
+  }
+
+  /// The services of these containers. Warren stops, starts and deletes whole services, so all replicas must be named.
+  func services(of named: [ProjectContainer]) throws(WarrenError) -> [Warren_V1_Service] {
+    let ids = Set(named.filter { $0.task.run == nil }.map(\.task.serviceID.rawValue))
+    let names = Set(named.map(\.name))
+    let others = containers.filter { $0.task.run == nil && ids.contains($0.task.serviceID.rawValue) }
+    if let other = others.first(where: { !names.contains($0.name) }) {
+      throw WarrenError(
+        .failedPrecondition,
+        "this acts on all replicas of service \(other.task.serviceName); nothing was changed; name \(other.name) too")
+    }
+    return services.filter { ids.contains($0.id) }
+  }
+
+  /// Stops the runs among these containers, and waits for that.
+  func endRuns(among named: [ProjectContainer], removing: Bool = false) async throws {
+    for container in named where container.task.run != nil {
+      var request = Warren_V1_EndRunRequest()
+      request.task = container.task.id.rawValue
+      request.remove = removing
+      _ = try await client.call { [request] in try await $0.endRun(request, options: options.callOptions) }
+      _ = try await RunWatch(client: client, options: options, first: container.task.wire).wait(until: .complete)
+    }
+  }
+
+  func requireNoRun(among named: [ProjectContainer]) throws(WarrenError) {
+    guard let run = named.first(where: { $0.task.run != nil }) else { return }
+    throw WarrenError(.failedPrecondition, "\(run.name) is a one-off command, which starts only once; run it anew")
+  }
+}

@@ -1,0 +1,54 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Manifests
+import OCI
+
+struct DockerBuild: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "build", abstract: "Build an image with docker, podman or buildah, and load it.",
+    discussion: example("warren docker build -t web:1 ."))
+
+  @Argument(help: "The directory or URL with the sources.") var context: String
+  @Option(name: .shortAndLong, help: ArgumentHelp("Name of the image (repeatable).", valueName: "name"))
+  var tag: [String]
+  @Option(name: .shortAndLong, help: "The Dockerfile.") var file: String?
+  @Option(help: ArgumentHelp("Set a build argument (repeatable).", valueName: "key[=value]"))
+  var buildArg: [String] = []
+  @Option(help: ArgumentHelp("Label the image (repeatable).", valueName: "key=value")) var label: [String] = []
+  @Option(help: "Build up to this stage.") var target: String?
+  @Option(help: "Build for this platform.") var platform: String?
+  @Option(help: "The network of RUN steps.") var network: String?
+  @Flag(help: "Use no cached layer.") var noCache = false
+  @Flag(help: "Pull newer base images.") var pull = false
+  @Flag(name: .shortAndLong, help: "Hide the builder's progress.") var quiet = false
+  // The builders do so by themselves.
+  @Flag(name: [.long, .customLong("force-rm")], help: .hidden) var rm = false
+
+  func validate() throws {
+    if context.hasPrefix("-") || file == "-" {
+      throw ValidationError("a build cannot read standard input; name a path")
+    }
+  }
+
+  func run() async throws {
+    for name in tag { try ImageText.check(image: name) }
+    try await ContainerIndex.connected { index in
+      var builder = ImageBuilder(client: index.client, options: index.options)
+      let values = [("file", file), ("target", target), ("platform", platform), ("network", network)]
+      builder.flags =
+        values.compactMap { name, value in value.map { "--\(name)=\($0)" } } + label.map { "--label=\($0)" }
+      builder.flags += ["--no-cache": noCache, "--pull": pull, "--quiet": quiet].filter(\.value).keys.sorted()
+      builder.variables = Dictionary(ProcessOptions.assignments(buildArg).map(\.keyAndValue)) { $1 }
+      for name in tag {
+        // buildah would put a short name under localhost/.
+        let full = try ImageReference(name).description
+        _ = try await builder.build(ImageBuild(repository: "localhost/build", context: context), of: name, index.nodes)
+        { _ in full }
+        Terminal.safeNote("✓ Image built: \(name)")
+        // Further names are for the same image.
+        builder.flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }
+      }
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import Foundation
+
+/// Where the command line of Docker differs from Warren's.
+package enum DockerCommandLine {
+  /// Docker's longer spellings.
+  private static let synonyms = [
+    ["container", "ls"]: ["ps"], ["container", "list"]: ["ps"], ["image", "ls"]: ["images"],
+    ["image", "list"]: ["images"], ["image", "rm"]: ["rmi"], ["image", "pull"]: ["pull"], ["image", "build"]: ["build"],
+    ["image", "inspect"]: ["inspect", "--type=image"], ["container", "inspect"]: ["inspect", "--type=container"],
+    ["system", "info"]: ["info"],
+  ]
+
+  /// The arguments of a program that may have been started through a link.
+  package static func arguments(of commandLine: [String]) -> [String] {
+    let links = ["docker": ["docker"], "docker-compose": ["docker", "compose"]]
+    let program = commandLine.first?.split(separator: "/").last.map(String.init) ?? ""
+    return links[program, default: []] + commandLine.dropFirst()
+  }
+
+  /// As `ComposeCommandLine.normalized`, which it also applies.
+  package static func normalized(_ arguments: [String]) throws -> [String] {
+    guard arguments.first == "docker" else { return try ComposeCommandLine.normalized(arguments) }
+    if ProcessInfo.processInfo.environment[LocalProgram.callerVariable] != nil {
+      throw WarrenError(
+        .failedPrecondition, "the 'docker' in PATH is Warren; make it a link, which Warren can tell apart")
+    }
+    var words = arguments.dropFirst()
+    if let short = synonyms[Array(words.prefix(2))] { words = short + words.dropFirst(2) }
+    if words.first == "container" { words.removeFirst() }
+    if words == ["-v"] || words == ["--version"] { return ["docker", "version", "--one-line"] }
+    if words.first == "compose" { return try compose(Array(words)) }
+    var command: any ParsableCommand.Type = DockerGroup.self
+    var path = ["docker"]
+    while !command.configuration.subcommands.isEmpty, let word = words.popFirst() {
+      if ["help", "-h", "--help"].contains(word) { return ["help"] + path + words }
+      guard let child = command.subcommand(named: word) else {
+        let group = "warren \(path.joined(separator: " "))"
+        let name = String(word.prefix { $0 != "=" }).clipped(toBytes: 24).quoted
+        throw WarrenError(.invalidArgument, "'\(group)' does not support \(name); see '\(group) --help'")
+      }
+      command = child
+      path.append(word)
+    }
+    let table = try FlagTable(command, path: "warren \(path.joined(separator: " "))")
+    return try path + table.normalized(words, endsAtArgument: path.last == "exec" || path.last == "run")
+  }
+
+  private static func compose(_ words: [String]) throws -> [String] {
+    let isVersion = words.count == 2 && ["-v", "--version"].contains(words[1])
+    var result = try ComposeCommandLine.normalized(isVersion ? ["compose", "version"] : words)
+    if result.count > 1, result[0] == "compose", ["config", "version"].contains(result[1]) {
+      result.insert("--as-docker", at: 2)
+    }
+    return result
+  }
+
+  /// Docker has one status for its own errors, and another under `run`, where the rest belong to the container.
+  package static func exitCode(for code: Int32, of arguments: [String]) -> Int32 {
+    guard arguments.first == "docker" || arguments.first == "compose" else { return code }
+    let status = ComposeCommandLine.exitCode(for: code)
+    return status == ExitCodes.failed && arguments.starts(with: ["docker", "run"]) ? 125 : status
+  }
+}

@@ -1,0 +1,100 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct DockerStart: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "start", abstract: "Start stopped containers.",
+    discussion: example("warren docker start shop-db-1"))
+
+  @Argument(help: "Names or ids.") var containers: [String]
+
+  func run() async throws {
+    try await ContainerIndex.connected { index in
+      let named = try containers.map(index.find)
+      try index.requireNoRun(among: named)
+      try await index.control(.start, named)
+    }
+    containers.forEach(Terminal.safeLine)
+  }
+}
+
+struct DockerStop: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stop", abstract: "Stop containers, and keep their files and logs.",
+    discussion: example("warren docker stop -t 60 shop-db-1"))
+
+  @Argument(help: "Names or ids.") var containers: [String]
+  @Option(
+    name: [.customShort("t"), .long, .customLong("time")],
+    help: ArgumentHelp("Time until SIGKILL.", valueName: "seconds"))
+  var timeout: Int32?
+
+  func run() async throws {
+    try await ContainerIndex.connected { index in
+      let named = try containers.map(index.find)
+      try await index.control(.stop, named, seconds: timeout)
+      try await index.endRuns(among: named)
+    }
+    containers.forEach(Terminal.safeLine)
+  }
+}
+
+struct DockerRestart: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "restart", abstract: "Restart containers.",
+    discussion: example("warren docker restart shop-web-1"))
+
+  @Argument(help: "Names or ids.") var containers: [String]
+  @Option(
+    name: [.customShort("t"), .long, .customLong("time")],
+    help: ArgumentHelp("Time until SIGKILL.", valueName: "seconds"))
+  var timeout: Int32?
+
+  func run() async throws {
+    try await ContainerIndex.connected { index in
+      let named = try containers.map(index.find)
+      try index.requireNoRun(among: named)
+      try await index.control(.restart, named, seconds: timeout)
+    }
+    containers.forEach(Terminal.safeLine)
+  }
+}
+
+struct DockerKill: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "kill", abstract: "Send a signal to containers.",
+    discussion: example("warren docker kill -s HUP shop-web-1"))
+
+  @Argument(help: "Names or ids.") var containers: [String]
+  @Option(name: .shortAndLong, help: "Name or number of the signal.") var signal = "SIGKILL"
+
+  func run() async throws {
+    try await ContainerIndex.connected { index in
+      let named = try containers.map(index.find)
+      if let stopped = named.first(where: { $0.state == .exited }) {
+        throw WarrenError(.failedPrecondition, "container \(stopped.name) is not running; no signal was sent")
+      }
+      let ends = ServiceControlCall.isKill(signal)
+      if ends { try await index.control(.kill, named) }
+      for task in named.map(\.task) where !ends || task.run != nil {
+        try await ServiceControlCall(client: index.client, options: index.options).send(
+          signal, toTask: task.id.rawValue)
+      }
+    }
+    containers.forEach(Terminal.safeLine)
+  }
+}
+
+extension ContainerIndex {
+  fileprivate func control(
+    _ action: Warren_V1_ControlServicesRequest.Action, _ named: [ProjectContainer], seconds: Int32? = nil
+  ) async throws {
+    let names = try services(of: named).map(\.spec.name)
+    if names.isEmpty { return }
+    try await ServiceControlCall(client: client, options: options, untilStarted: true)
+      .run(action, on: names, grace: seconds.map(StopTimeout.grace))
+  }
+}

@@ -1,0 +1,16 @@
+import ArgumentParser
+import CommandKit
+
+struct DockerGroup: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "docker", abstract: "Use the cluster with the commands of Docker.",
+    discussion: example(
+      "warren docker ps", "warren docker exec -it shop-db-1 psql", "warren docker compose up -d",
+      note: "A link named docker or docker-compose to warren runs it. WARREN_CONTEXT chooses the cluster."),
+    subcommands: [
+      DockerPs.self, DockerLogs.self, DockerExec.self, DockerInspect.self, DockerCp.self, DockerStart.self,
+      DockerStop.self, DockerRestart.self, DockerKill.self, DockerRm.self, DockerStats.self, DockerRun.self,
+      DockerImages.self, DockerPull.self, DockerBuild.self, DockerRmi.self, RegistryLoginCommand.self,
+      DockerVolumeGroup.self, DockerNetworkGroup.self, DockerInfo.self, DockerVersion.self,
+    ])
+}

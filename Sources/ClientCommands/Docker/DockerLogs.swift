@@ -1,0 +1,32 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenProto
+
+struct DockerLogs: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "logs", abstract: "Show what a container wrote.",
+    discussion: example("warren docker logs -f --tail 20 shop-web-1"))
+
+  @Argument(help: "Name or id.") var container: String
+  @Flag(name: .shortAndLong, help: "Follow new lines.") var follow = false
+  @Option(name: [.customShort("n"), .long], help: "Only this many lines from the end.") var tail = "all"
+  @Option(help: "Only lines since a time or for an age, for example 10m.", transform: ComposeLogs.time)
+  var since: Google_Protobuf_Timestamp?
+  @Flag(name: .shortAndLong, help: "Show when each line was written.") var timestamps = false
+
+  func validate() throws {
+    if tail != "all", Int(tail) == nil { throw ValidationError("--tail \(tail) is not a number of lines, or all") }
+  }
+
+  func run() async throws {
+    let (found, options) = try await ContainerIndex.connected { (try $0.find(container), $0.options) }
+    var request = Warren_V1_ServiceLogsRequest()
+    request.task = found.task.id.rawValue
+    request.follow = follow && found.state != .exited
+    if let count = UInt32(tail) { request.tail = count }
+    if let since { request.since = since }
+    try await LogPrinter(format: .table, timestamps: timestamps, prefix: false).print(request, options)
+  }
+}

@@ -1,0 +1,165 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// The fields of `docker inspect` that have a counterpart in Warren.
+/// https://docs.docker.com/reference/api/engine/version/v1.44/
+struct Inspection {
+  enum Kind: String, Choice { case container, image, volume, network }
+
+  private typealias Value = Google_Protobuf_Value
+
+  let index: ContainerIndex
+
+  /// Prints those that exist before it fails for one that does not, as Docker does.
+  static func print(_ names: [String], kinds: [Kind], format: String?) async throws {
+    try await ContainerIndex.connected { index in
+      var records: [Google_Protobuf_Struct] = []
+      var missing: [String] = []
+      for name in names {
+        if let found = try await Inspection(index: index).find(name, kinds) {
+          records.append(found.structValue)
+        } else {
+          missing.append(name)
+        }
+      }
+      if let format, format != "json" {
+        Terminal.write(try RecordFormat.render(records, template: format))
+      } else {
+        Terminal.line(PrettyJSON.format(SafeText.escaped(try RecordFormat.json(records))))
+      }
+      if missing.isEmpty { return }
+      let kind = kinds.count == 1 ? kinds[0].rawValue : "object"
+      throw WarrenError(.notFound, "No such \(kind): \(missing.joined(separator: ", "))")
+    }
+  }
+
+  private func find(_ name: String, _ kinds: [Kind]) async throws -> Value? {
+    let client = index.client
+    let call = index.options.callOptions
+    for kind in kinds {
+      let found: Value? =
+        switch kind {
+        case .container: try index.lookUp(name).map(describe)
+        case .image: await ImageInventory(of: index.nodes, client).find(name).first.map(describe)
+        case .volume: try await client.volumesIfAny(call).first { $0.name == name }.map(describe)
+        case .network: try await client.allNetworks(call).first { $0.name == name || $0.id == name }.map(describe)
+        }
+      if let found { return found }
+    }
+    return nil
+  }
+
+  /// Empty for a volume on another machine: a script would read or fill a directory that is not the volume.
+  func mountpoint(ofData dataID: String, on node: String?) -> String {
+    index.nodes.first { $0.id.rawValue == node && $0.runsTasksOnThisMachine }?.description.mountpoint(ofData: dataID)
+      ?? ""
+  }
+
+  private func describe(_ found: ProjectContainer) -> Value {
+    let task = found.task
+    let container = task.spec.container
+    let restart = [RestartPolicy.Condition.any: "unless-stopped", .onFailure: "on-failure"][task.spec.restart.condition]
+    let config: [String: Value] = [
+      "Image": Value(container.image), "Labels": Value(texts: found.labels), "Env": Value(texts: container.env),
+      "Cmd": Value(texts: container.args),
+      "Entrypoint": container.entrypoint.map { Value(texts: $0) } ?? Value(nilLiteral: ()),
+      "User": Value(container.user), "WorkingDir": Value(container.workingDirectory),
+      "Hostname": Value(task.nodeID.map(task.hostname) ?? ""),
+    ]
+    return Value(fields: [
+      "Id": Value(task.id.rawValue), "Name": Value("/\(found.name)"),
+      "Created": Value(task.meta.createdAt.wire.rfc3339),
+      "Image": Value(task.status.imageDigest), "RestartCount": Value(task.status.attempt), "State": state(of: found),
+      "Config": Value(fields: config), "Mounts": Value(list: mounts(of: task)), "NetworkSettings": network(of: found),
+      "HostConfig": Value(fields: ["RestartPolicy": Value(texts: ["Name": restart ?? "no"])]),
+      "Node": Value(task.nodeID?.rawValue ?? ""),
+    ])
+  }
+
+  private func state(of container: ProjectContainer) -> Value {
+    let isAway = index.isAway(container)
+    var state: [String: Value] = [
+      "Status": Value(isAway ? "unknown" : container.state.rawValue),
+      "Running": Value(!isAway && [.running, .restarting].contains(container.state)),
+      "Restarting": Value(container.state == .restarting), "Paused": false, "ExitCode": Value(container.exitCode),
+      "OOMKilled": Value(container.state != .running && container.task.status.lastExit?.cause == .outOfMemory),
+    ]
+    state[container.state == .exited ? "FinishedAt" : "StartedAt"] = Value(container.task.status.since.wire.rfc3339)
+    if !container.health.isEmpty, !isAway { state["Health"] = Value(texts: ["Status": container.health]) }
+    return Value(fields: state)
+  }
+
+  private func mounts(of task: ClusterTask) -> [Value] {
+    let volumes = task.volumes.map { volume in
+      Value(fields: [
+        "Type": "volume", "Name": Value(volume.name), "Destination": Value(volume.target),
+        "Source": Value(volume.options.boundPath ?? mountpoint(ofData: volume.dataID, on: task.nodeID?.rawValue)),
+        "RW": Value(task.spec.container.mount(at: volume.target)?.readOnly != true),
+      ])
+    }
+    let binds = task.spec.container.mounts.filter { $0.kind == .bind }.map {
+      Value(fields: [
+        "Type": "bind", "Source": Value($0.source), "Destination": Value($0.target), "RW": Value(!$0.readOnly),
+      ])
+    }
+    return volumes + binds
+  }
+
+  private func network(of container: ProjectContainer) -> Value {
+    let address = container.state == .running ? container.task.address.map { "\($0)" } ?? "" : ""
+    let networks = container.task.spec.memberships.map { ($0.name, Value(texts: ["IPAddress": address])) }
+    let ports = Dictionary(grouping: container.ports) { "\($0.containerPort)/\($0.transport)" }.mapValues { ports in
+      Value(
+        list: ports.map {
+          Value(texts: ["HostIp": $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP, "HostPort": "\($0.hostPort)"])
+        })
+    }
+    return Value(fields: ["Networks": Value(fields: Dictionary(networks) { $1 }), "Ports": Value(fields: ports)])
+  }
+
+  private func describe(_ image: Warren_V1_Image) -> Value {
+    Value(fields: [
+      "Id": Value(image.digest), "RepoTags": Value(texts: [image.shortName]), "Size": Value(image.sizeBytes),
+      "Created": Value(image.createdAt.rfc3339),
+    ])
+  }
+
+  private func describe(_ volume: Warren_V1_Volume) -> Value {
+    Value(fields: [
+      "Name": Value(volume.name), "Driver": "local", "Scope": "local",
+      "CreatedAt": Value(volume.meta.createdAt.rfc3339),
+      "Mountpoint": Value(mountpoint(of: volume)), "Labels": Value(texts: volume.composeLabels),
+      "Options": Value(texts: volume.options), "Node": Value(volume.nodeID),
+    ])
+  }
+
+  func mountpoint(of volume: Warren_V1_Volume) -> String {
+    volume.hasData_p && volume.options.isEmpty ? mountpoint(ofData: volume.dataID, on: volume.nodeID) : ""
+  }
+
+  private func describe(_ network: Warren_V1_Network) -> Value {
+    Value(fields: [
+      "Name": Value(network.name), "Id": Value(network.id), "Driver": "bridge", "Scope": "local",
+      "Internal": Value(network.internal), "Labels": Value(texts: network.composeLabels),
+    ])
+  }
+}
+
+/// Adds the labels that Compose gives a project's volumes and networks.
+private func withComposeLabels(_ labels: [String: String], name: String, kind: String) -> [String: String] {
+  guard let stack = labels[ServiceSpec.stackLabel] else { return labels }
+  let key = String(name.trimmingPrefix("\(stack)_"))
+  return [ServiceSpec.projectLabel: stack, "com.docker.compose.\(kind)": key].merging(labels) { $1 }
+}
+
+extension Warren_V1_Volume {
+  var composeLabels: [String: String] { withComposeLabels(labels, name: name, kind: "volume") }
+}
+
+extension Warren_V1_Network {
+  var composeLabels: [String: String] { withComposeLabels(labels, name: name, kind: "network") }
+}

@@ -1,0 +1,32 @@
+import ClusterModel
+import Synchronization
+import UnixSignals
+
+/// Remembers SIGINT and SIGTERM, for work that has steps which must not be cut short.
+final class InterruptFlag: Sendable {
+  private let isSet = Atomic(false)
+
+  static func trapping<Value>(_ body: (InterruptFlag) async throws -> Value) async throws -> Value {
+    let flag = InterruptFlag()
+    let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
+    let watch = Task { for await _ in signals { flag.isSet.store(true, ordering: .relaxed) } }
+    defer { watch.cancel() }
+    return try await body(flag)
+  }
+
+  func check() throws(WarrenError) {
+    if isSet.load(ordering: .relaxed) { throw WarrenError(.cancelled, "interrupted") }
+  }
+
+  /// Runs a step that a signal cancels.
+  func run<Value: Sendable>(_ step: @escaping @Sendable () async throws -> Value) async throws -> Value {
+    try check()
+    return try await withCancellation(
+      when: {
+        while true {
+          try await Task.sleep(for: .milliseconds(50))
+          try self.check()
+        }
+      }, step)
+  }
+}

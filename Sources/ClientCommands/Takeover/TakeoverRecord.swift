@@ -1,0 +1,105 @@
+import ClusterModel
+import Foundation
+import ProgramSupport
+import SystemPackage
+
+/// What a takeover has changed, written before each change, so that the next run can go on or undo it.
+struct TakeoverRecord: Codable, Sendable {
+  enum Stage: String, Codable {
+    /// Docker is as it was.
+    case copying
+    case stopping
+    /// The copies are complete, and Warren's containers may have written to them.
+    case deploying
+    case undoing
+  }
+
+  /// One of Docker's, as it was found.
+  struct Container: Codable, Sendable {
+    let id: String
+    let name: String
+    let restartPolicy: String
+    let wasRunning: Bool
+    var startedAt: String
+    /// Those with a lower rank start first.
+    let rank: Int
+  }
+
+  var version = 1
+  var stage = Stage.copying
+  /// The volumes and networks that it has made in Warren, or was about to.
+  var volumes: [String] = []
+  var networks: [String] = []
+  var containers: [Container] = []
+  /// By service.
+  var builtImages: [String: String] = [:]
+  var hasDeployed = false
+  /// Files that have changed since then are compared by content.
+  var startedAtSeconds = Int64(Date().timeIntervalSince1970)
+
+  /// In the order in which they start.
+  var containersByRank: [[Container]] { Dictionary(grouping: containers, by: \.rank).sorted(on: \.key).map(\.value) }
+}
+
+/// The file of a project's `TakeoverRecord`, in the node's data directory.
+struct TakeoverFile: Sendable {
+  let directory: String
+  let path: String
+
+  init(of project: String, on node: ClusterNode) {
+    directory = "\(node.description.dataDirectory)/takeovers"
+    path = "\(directory)/\(project).json"
+  }
+
+  var exists: Bool { access(path, F_OK) == 0 }
+
+  /// One takeover runs at a time, until the descriptor is closed.
+  func lock() throws -> FileDescriptor {
+    mkdir(directory, 0o700)
+    let lock = try explained { try FileDescriptor.open(directory, .readOnly, options: .closeOnExec) }
+    if flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 { return lock }
+    try? lock.close()
+    throw WarrenError(.conflict, "another takeover from Docker runs on this machine; wait for it to end")
+  }
+
+  func read() throws -> TakeoverRecord? {
+    guard exists else { return nil }
+    let record = FileManager.default.contents(atPath: path).flatMap {
+      try? JSONDecoder().decode(TakeoverRecord.self, from: $0)
+    }
+    if let record, record.version == 1 { return record }
+    throw WarrenError(
+      .dataLoss,
+      "\(path) is damaged, or from a later version; check Docker's containers and Warren's volumes, and remove it")
+  }
+
+  func write(_ record: TakeoverRecord) throws {
+    try explained {
+      let file = try FileDescriptor.open(
+        path + ".new", .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
+      try file.closeAfter {
+        try file.writeAll(try JSONEncoder().encode(record))
+        guard fsync(file.rawValue) == 0, rename(path + ".new", path) == 0 else { throw Errno(rawValue: errno) }
+      }
+      try syncDirectory()
+    }
+  }
+
+  func remove() throws {
+    try explained {
+      guard unlink(path) == 0 || errno == ENOENT else { throw Errno(rawValue: errno) }
+      try syncDirectory()
+    }
+  }
+
+  private func syncDirectory() throws {
+    let parent = try FileDescriptor.open(directory, .readOnly, options: .closeOnExec)
+    try parent.closeAfter { if fsync(parent.rawValue) != 0 { throw Errno(rawValue: errno) } }
+  }
+
+  private func explained<Value>(_ body: () throws -> Value) throws -> Value {
+    do { return try body() } catch let error as Errno {
+      throw WarrenError(.failedPrecondition, "cannot write \(path); \(error); check that disk")
+    }
+  }
+}

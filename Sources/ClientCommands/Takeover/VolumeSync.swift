@@ -1,0 +1,57 @@
+import ClusterModel
+import Foundation
+
+/// Copies one of Docker's volumes into one of Warren's, with rsync.
+struct VolumeSync: Sendable {
+  let source: String
+  let destination: String
+  let title: String
+
+  private static let exact = [
+    "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--modify-window=-1",
+  ]
+
+  static func bytes(in directory: String) async throws -> Int64 {
+    // du exits with 1 when a file disappears.
+    let output = try await LocalProgram.output(
+      "du", ["--block-size=1", "--summarize", "--", directory], tolerating: [1], to: "measure \(directory)")
+    return Int64(String(decoding: output.prefix { $0 != UInt8(ascii: "\t") }, as: UTF8.self)) ?? 0
+  }
+
+  /// While the source is being written.
+  func copyLive() async throws {
+    // After this, a write through a memory mapping changes the file's times again.
+    try await flush(source)
+    // These statuses are for files that changed or vanished. The last pass has to do without them.
+    try await rsync(["--delete"], tolerating: [23, 24])
+  }
+
+  /// Once nothing writes. Size and time do not prove that a file which has changed since the first pass began is equal.
+  func finish(changedSince seconds: Int64, scratch: String) async throws {
+    let recent = "\(scratch)/recent"
+    let arguments = [source, "-type", "f", "-newerct", "@\(seconds - 2)", "-fprintf", recent, "%P\\0"]
+    try await LocalProgram.output("find", arguments, to: "list the changes in \(title)")
+    let byContent = ["--checksum", "--from0", "--files-from=\(recent)"]
+    try await rsync(["--delete"])
+    try await rsync(byContent)
+    try await flush(destination)
+    for selection in [["--delete"], byContent] {
+      let differences = try await rsync(selection + ["--dry-run", "--out-format=%n"])
+      guard let first = String(decoding: differences, as: UTF8.self).split(separator: "\n").first else { continue }
+      throw WarrenError(
+        .dataLoss, "the copy of \(title) differs in \(String(first).quoted); something still writes to \(source)")
+    }
+  }
+
+  private func flush(_ directory: String) async throws {
+    try await LocalProgram.output("sync", ["--file-system", directory], to: "write \(title) to the disk")
+  }
+
+  /// The lock makes it wait for an rsync that a killed run has left behind.
+  @discardableResult
+  private func rsync(_ options: [String], tolerating: Set<Int32> = []) async throws -> [UInt8] {
+    let command = ["rsync"] + Self.exact + options + ["--", "\(source)/", "\(destination)/"]
+    return try await LocalProgram.output(
+      "flock", ["--no-fork", "\(destination)/.."] + command, tolerating: tolerating, to: "copy \(title)")
+  }
+}

@@ -1,0 +1,50 @@
+import ArgumentParser
+import ClusterModel
+import SwiftProtobuf
+import Testing
+
+@testable import ClientCommands
+@testable import WarrenCommands
+
+struct DockerCommandLineTests {
+  private func parse(_ line: String) async throws -> any ParsableCommand {
+    try await WarrenMain.parse(DockerCommandLine.arguments(of: line.split(separator: " ").map(String.init)))
+  }
+
+  @Test func `A link decides the command`() async throws {
+    let ps = try #require(await parse("/usr/bin/docker container ls -aqf name=db") as? DockerPs)
+    #expect(ps.all && ps.list.quiet && ps.list.filter == ["name=db"])
+    #expect(try #require(await parse("./docker-compose -f a.yaml config") as? ComposeConfig).asDocker)
+    #expect(try #require(await parse("warren compose version") as? ComposeVersion).asDocker == false)
+  }
+
+  @Test func `Run becomes a service`() async throws {
+    let line = "docker run -d --name web -p80:80 -v data:/data --restart on-failure:3 --add-host a:1.2.3.4 nginx -g x"
+    let spec = try #require(await parse(line) as? DockerRun).spec()
+    #expect(spec.name == "web" && spec.task.container.args == ["-g", "x"] && spec.task.ports.map(\.hostPort) == [80])
+    #expect(spec.task.restart.condition == .onFailure && spec.task.restart.maxAttempts == 3)
+    #expect(spec.task.namedVolumes.map(\.source) == ["data"] && spec.task.container.options.extraHosts == ["a=1.2.3.4"])
+    #expect(try #require(await parse("docker run --rm busybox") as? DockerRun).spec().mode.replicas == 0)
+  }
+
+  @Test(arguments: [("docker run --gpus all x", "--gpus"), ("docker swarm init", "swarm"), ("docker -H=x ps", "-H")])
+  func `What is not supported is refused by name`(line: String, name: String) async {
+    let error = await #expect(throws: WarrenError.self) { _ = try await parse(line) }
+    #expect(error?.message.contains(name) == true)
+  }
+
+  @Test func `Every label must match, and one value of another filter`() throws {
+    let rows = [("a", ["x", "y"]), ("b", ["x"]), ("c", ["x", "y"])].map { name, labels in
+      ListOptions.Row(record: .init(texts: ["Name": name]), attributes: ["name": [name], "label": labels])
+    }
+    let list = try ListOptions.parse(["name=^a", "name=b", "label=x", "label=y"].map { "--filter=\($0)" })
+    #expect(try list.select(rows, ["name", "label"]).map(\.attributes["name"]) == [["a"]])
+    #expect(throws: WarrenError.self) { try list.select(rows, ["name"]) }
+  }
+
+  @Test func `Templates reach nested fields`() throws {
+    let record = try Google_Protobuf_Struct(jsonString: #"{"State": {"Running": true}, "Labels": {"a.b": "c"}}"#)
+    #expect(try RecordFormat.render([record], template: #"{{.State.Running}} {{index .Labels "a.b"}}"#) == "true c\n")
+    #expect(throws: WarrenError.self) { try RecordFormat.render([record], template: "{{.State.Other}}") }
+  }
+}

@@ -1,0 +1,99 @@
+# shellcheck shell=bash disable=SC2016
+# suite: test-all
+# A Compose project with PostgreSQL, an anonymous volume and a built image moves from a current Docker, after attempts
+# that fail, are interrupted and are killed. It keeps every row, and is the only copy after a reboot.
+for library in takeover probes; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+start_surroundings
+unpack_docker
+check "Docker runs" docker_start
+load_images docker
+docker_load "$(debian_image postgres)" >/dev/null
+printf 'FROM box:1\nRUN echo built >/www/index.html\n' >"$PROJECT/Dockerfile"
+cat >"$PROJECT/compose.yaml" <<'END'
+services:
+  db:
+    image: postgres:debian
+    restart: always
+    environment: {POSTGRES_PASSWORD: s3cret}
+    volumes: [rows:/var/lib/postgresql/data]
+    healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 1s, retries: 90}
+  web:
+    build: .
+    restart: on-failure:3
+    command: ${COMMAND:-serve}
+    ports: ["8000:80"]
+    depends_on: {db: {condition: service_healthy}}
+    volumes: [/cache, uploads:/uploads]
+    networks: [default, proxy]
+volumes:
+  rows:
+  uploads: {external: true}
+networks:
+  proxy: {external: true}
+END
+dock volume create uploads >/dev/null
+dock network create proxy >/dev/null
+check "Docker runs the project" in_project docker-compose up -d --wait
+check "and Warren starts beside it" warren_start
+SQL=(psql -U postgres -qAtc)
+dock exec shop-db-1 "${SQL[@]}" 'create table rows as select generate_series(1, 100000) n'
+dock exec shop-web-1 sh -c 'echo anonymous >/cache/file; echo external >/uploads/file; chown 1000 /uploads/file'
+serves='/shop-db-1 true always /shop-web-1 true on-failure'
+is_undone() { docker_is "$serves" && has_no_service && has_no_volume; }
+# The tag moves on, as after a pull.
+dock tag box:1 postgres:debian
+
+dock run -d --name other -v uploads:/uploads box:1 >/dev/null
+check "a volume that another container writes to is refused" prints 1 'other writes to volume uploads' \
+  compose up -d --from-docker
+dock rm -f other >/dev/null
+check "a deploy that fails" prints 1 "Docker's containers run as before" \
+  in_project COMMAND=missing "$WARREN" compose up -d --from-docker
+check "is undone" is_undone
+
+# end_at SIGNAL TEXT: sends that to a takeover once it has printed the text.
+end_at() {
+  : >"$MACHINE/takeover.log"
+  in_project sh -c 'echo $$ >~/takeover.pid; exec "$0" compose up -d --from-docker' "$WARREN" >"$MACHINE/takeover.log" 2>&1 &
+  local run=$!
+  eventually 120 grep -F "$2" "$MACHINE/takeover.log" && in_machine kill "-$1" "$(<"$MACHINE/takeover.pid")" && ! wait $run
+}
+check "a takeover is interrupted when Docker has stopped" end_at TERM 'containers stopped'
+check "and undone" is_undone
+eventually 60 dock exec shop-db-1 "${SQL[@]}" 'insert into rows values (0)'
+check "another is killed there" end_at KILL 'containers stopped'
+check "a plain deploy does not take its copies" prints 1 'has not finished' compose up -d --ignore-docker
+check "the next is killed while it deploys" end_at KILL 'Service created'
+check "and the last goes on" prints 0 'docker update --restart=on-failure:3 shop-web-1' compose up -d --from-docker
+
+has_data() {
+  equal "$(compose exec -T db "${SQL[@]}" 'select count(*) from rows' </dev/null)" "$1" &&
+    equal "$(compose exec -T web sh -c 'cat /cache/file /uploads/file; stat -c %u /uploads/file' </dev/null | xargs)" \
+      'anonymous external 1000' && equal "$(on_host curl -fsS 192.0.2.1:8000)" built
+}
+check "Warren has every row and file, and the built image" has_data 100001
+compose exec -T db "${SQL[@]}" 'insert into rows values (0)' </dev/null
+ids=$(compose ps -q)
+check "the same command again" prints 0 'nothing is taken from Docker' compose up -d --from-docker
+check "replaces no container" equal "$(compose ps -q)" "$ids"
+check "down" compose down
+check "does not let Docker's old data replace Warren's" prints 1 'Warren has volume' compose up -d --from-docker
+check "and up" compose up -d --wait
+
+reboot_host
+check "after a reboot Docker starts" docker_start
+check "and Warren" warren_start
+check "Warren serves" eventually 120 has_data 100002
+check "alone" docker_is '/shop-db-1 false no /shop-web-1 false no'
+
+compose down --volumes >/dev/null 2>&1
+kill_processes dockerd
+eventually 60 eval '! dock info'
+# Where rootless Docker has its files. The test machine shares /etc and /var/lib with the real one.
+mkdir -p "$MACHINE/.local/share"
+ln -s "$MACHINE/disk/docker" "$MACHINE/.local/share"
+check "with its daemon stopped, Docker's data is still found" prints 1 'has data in the volume shop_rows' \
+  in_project XDG_RUNTIME_DIR=/run/user/0 "$WARREN" compose up -d
