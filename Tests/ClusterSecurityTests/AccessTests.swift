@@ -90,7 +90,7 @@ import Testing
       "Session", "Operate", "ServiceLogs", "Exec", "LoadImage", "PullImage", "ListImages", "PruneImages", "ListPeers", "ShareImage",
       "GetVolumeByName", "DeleteVolume", "ListVolumes", "AdoptVolume", "MoveVolume", "ExportVolume", "ImportVolume", "ListUsage",
       "PutBackupDestination", "DeleteBackupDestination", "ListBackups", "ListBackupSnapshots", "RunBackup",
-      "CheckBackups", "VerifyVolume", "RepairBackups", "PruneBackups", "StartDrills", "GetStackFiles",
+      "CheckBackups", "VerifyVolume", "RepairBackups", "PruneBackups",
       "SyncFiles", "UndeleteVolume", "ReleaseVolume", "RollBackStack", "CheckDeploy", "CheckSecondPort",
       "EnableIngress", "GetIngress",
     ]

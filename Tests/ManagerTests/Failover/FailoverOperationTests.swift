@@ -154,7 +154,7 @@ import WarrenProto
       try await fixture.setDown("n1")
       #expect(await pass().contains("--max-loss"))
       answer.withLockedValue { $0 = nil }
-      for _ in 0..<2 { #expect(await pass().contains("under way")) }
+      for _ in 0..<2 { #expect(await pass().contains("is failing over")) }
       let id = try #require(fixture.group?.promotion?.operation.rawValue)
       _ = try await fixture.client.cancelOperation(id, .defaults)
       try await fixture.leading { try await fixture.finished(id) }
@@ -162,7 +162,7 @@ import WarrenProto
       #expect(fixture.view.operations.map(\.failover?.isAutomatic) == [true])
       try await fixture.setUp("n1")
       try await fixture.setDown("n1")
-      #expect(await pass().contains("under way"))
+      #expect(await pass().contains("is failing over"))
     }
   }
 }

@@ -4,6 +4,7 @@ extension RandomModel {
   mutating func backupPolicy() -> BackupPolicy {
     var value = BackupPolicy(pick(BackupPolicy.Method.allCases), command: texts())
     value.verify = texts()
+    value.isVerifyOnly = bool()
     return value
   }
 

@@ -26,6 +26,7 @@ extension RandomModel {
     value.workingDirectory = text()
     value.user = text()
     value.tty = bool()
+    value.isDetached = bool()
     value.size = optional { TerminalSize(columns: UInt32($0.count()), rows: UInt32($0.count())) }
     return value
   }

@@ -7,6 +7,7 @@ extension RandomModel {
     .dataLeft,
     .dataKept, .dataNew, .dataLeftBehind, .dataMissing, .dataShared, .dataFound,
     .standby, .portYielded, .notPublished, .portTaken, .notBuilt, .overwritten, .lifeCycleChanged,
+    .drillHealthy, .drillStarted, .drillSkipped,
   ]
   static let operationKinds: [ClusterOperation.Kind] = [
     .moveVolume, .drainNode, .exportVolume, .deleteStack, .pruneStack, .restoreBackup, .failOver,

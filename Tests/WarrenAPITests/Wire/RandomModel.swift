@@ -72,6 +72,7 @@ extension RandomModel {
     description.featureLevel = pick([.base, .current])
     description.underlay = optional { $0.underlay() }
     description.floatingAddress = optional { $0.addressStatus() }
+    description.dataDirectory = text()
     description.ownPorts = list { model in
       var own = OwnPort(model.pick(OwnPort.Use.allCases), port: model.port(), secondPort: model.port())
       own.isYielded = model.bool()
@@ -228,6 +229,7 @@ extension RandomModel {
     value.control = control()
     value.appliedControl = control()
     value.scheduleState = scheduleState()
+    value.portNode = optional { _ in NodeID("n1") }
     value.pulledDigest = text()
     for _ in 0..<int(0...2) { value.imageDigests[uint64()] = text() }
     for _ in 0..<int(0...2) { value.pins[count()] = NodeID(text()) }

@@ -80,6 +80,7 @@ import Testing
     var snapshot = BackupSnapshot(name: volume.backupName, kind: .dump, cluster: "c", time: time)
     snapshot.volume = volume
     snapshot.top = "-file"
+    snapshot.epochStart = .epoch
     snapshot.id = try await Restic(node, .volumes).backUp([1, 2], named: snapshot.top, as: snapshot).id
     #expect(try await Restic(owner, .volumes).snapshots() == [snapshot])
   }
