@@ -21,8 +21,9 @@ extension ManagerAPI {
     }
   }
 
-  private func load(_ image: ImageRecord, from destination: BackupDestination, on node: any NodeOperations) async throws
-  {
+  private func load(
+    _ image: ImageRecord, from destination: BackupDestination, on node: any NodeOperations
+  ) async throws {
     let backups = try backupContext()
     let pieces = AsyncThrowingChannel<[UInt8], any Error>()
     try await withThrowingTaskGroup(of: Void.self) { group in

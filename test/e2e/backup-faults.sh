@@ -67,14 +67,17 @@ lock_and_die() {
 }
 # The server caches its listings.
 s3_down nas
+# Those of killed backups stay until a prune needs the repository.
+rm -f "$volumes"/locks/*
 check "is left behind" lock_and_die
 s3_up nas
 check "backups go on" api backup run rows
-check "and a check says how to remove it" refuses 1 'restic unlock' api backup check
+check "and so do checks" api backup check
+check "a prune says how to remove it" refuses 1 'restic unlock' api backup prune
 s3_down nas
 restic_alone "$volumes" unlock --remove-all -q
 s3_up nas
-check "after which it passes" api backup check
+check "after which it passes" api backup prune
 
 echo "  -- an incomplete backup"
 api volume update rows --backup-live >/dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""mail-receiver.py PORT FILE: an SMTP server without TLS. Each message becomes `RECIPIENTS | SUBJECT | TEXT` in FILE."""
+"""mail-receiver.py PORT FILE: an SMTP server without TLS. A message becomes `RECIPIENTS | SUBJECT | TEXT` in FILE."""
 
 import email
 import email.policy

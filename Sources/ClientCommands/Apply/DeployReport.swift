@@ -37,7 +37,7 @@ struct DeployReport {
       try await awaitVerdict(on: results, findings: findings)
       let changed = results.filter { !$0.isUnchanged }.map(\.service)
       try await client.reportAnonymousVolumes(of: changed, after: findings, options.callOptions)
-      try await notePortsElsewhere(of: changed)
+      try await noteAddressBoundPorts(of: changed)
       await client.noteHTTPS(of: results.map(\.service), after: findings, options.callOptions)
       if !operation.isEmpty { isAtRest = try await haveEndedRollouts(results) }
     }
@@ -74,7 +74,7 @@ struct DeployReport {
   }
 
   /// A port on one address answers only on the node where its task runs.
-  private func notePortsElsewhere(of services: [Warren_V1_Service]) async throws {
+  private func noteAddressBoundPorts(of services: [Warren_V1_Service]) async throws {
     let bound = try services.map { try ServiceSpec(wire: $0.spec) }.filter { !$0.task.addressBoundPorts.isEmpty }
     if bound.isEmpty { return }
     let nodes = try await client.clusterNodes(options.callOptions)
@@ -82,7 +82,7 @@ struct DeployReport {
     for spec in bound {
       let tasks = try await client.allTasks(service: spec.name, currentOnly: true, options.callOptions)
       let places = Set(tasks.map(\.nodeID)).subtracting([""]).sorted()
-      if places.isEmpty || places.contains(where: { $0 == nodes.localNode?.rawValue }) { continue }
+      if places.isEmpty { continue }
       let ports = spec.task.addressBoundPorts.map(\.hostAddress).joined(separator: ", ")
       Terminal.notes(["\(ports) of \(spec.name) is published on node \(places.joined(separator: ", "))"])
     }

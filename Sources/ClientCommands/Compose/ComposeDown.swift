@@ -38,7 +38,7 @@ struct ComposeDown: AsyncParsableCommand {
       var choice = VolumeChoice(stack: project.name, takesAll: files == nil && services.isEmpty)
       choice.add(try leaving.filter { !$0.wasNeverStarted }.map { try ServiceSpec(wire: $0.spec) }, named: files == nil)
       let specs = declared?.services.map(\.spec) ?? []
-      choice.add(specs.filter { services.isEmpty || services.contains(project.key($0.name)) })
+      choice.add(specs.filter { services.isEmpty || services.map(project.serviceName).contains($0.name) })
       choice.externals = Set(declared?.externals.filter { $0.kind == .volume }.map(\.name) ?? [])
       let own = volumes ? try await client.volumesIfAny(options.callOptions).filter(choice.belongsToStack) : []
       // The managers can finish it alone only if no volume of the stack has to stay.

@@ -35,7 +35,7 @@ struct ComposeRun: AsyncParsableCommand {
       if let name { try await ContainerIndex(client, project.options).requireFree(name) }
       let request = try ProjectDeploy.request(for: files, preparing)
       let deploy = try await ProjectDeploy(request, in: project, keys: keys, preparing, client)
-      let dependencies = keys.subtracting([service]).map(project.serviceName)
+      let dependencies = keys.subtracting(try project.keys([service])).map(project.serviceName)
       if !dependencies.isEmpty {
         let committed = try await deploy.commit(.with { $0.names = dependencies })
         try await deploy.wait(for: committed, untilHealthy: false)

@@ -43,8 +43,8 @@ struct DockerBuild: AsyncParsableCommand {
       for name in tag {
         // buildah would put a short name under localhost/.
         let full = try ImageReference(name).description
-        _ = try await builder.build(ImageBuild(repository: "localhost/build", context: context), of: name, index.nodes)
-        { _ in full }
+        let build = ImageBuild(repository: "localhost/build", context: context)
+        _ = try await builder.build(build, of: name, index.nodes) { _ in full }
         Terminal.safeNote("✓ Image built: \(name)")
         // Further names are for the same image.
         builder.flags.removeAll { $0 == "--no-cache" || $0 == "--pull" }

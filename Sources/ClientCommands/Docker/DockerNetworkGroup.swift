@@ -56,7 +56,7 @@ struct DockerNetworkLs: AsyncParsableCommand {
         ]),
         attributes: [
           "name": [network.name], "id": [network.id], "label": network.composeLabels.labelAttributes,
-          "driver": ["bridge"]
+          "driver": ["bridge"],
         ])
     }
     try list.print(

@@ -6,8 +6,7 @@ import WarrenProto
 struct DockerRm: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rm", abstract: "Remove containers, and their services.",
-    discussion: example("warren docker rm -f web",
-      note: "Named volumes are kept."))
+    discussion: example("warren docker rm -f web", note: "Named volumes are kept."))
 
   @Argument(help: "Names or ids.") var containers: [String]
   @Flag(name: .shortAndLong, help: "Also those that run. One that does not exist is no error.") var force = false

@@ -102,6 +102,7 @@ struct DockerRun: AsyncParsableCommand, ServiceVerb {
     let spec = try spec()
     let status = try await ContainerIndex.connected { index in
       try index.requireFree(spec.name)
+      try await DockerGuard.check(spec, index)
       var request = Warren_V1_CreateServiceRequest()
       request.spec = spec.wire
       request.localNodeID = try await index.client.prepared(spec, index.options.callOptions).localNodeID

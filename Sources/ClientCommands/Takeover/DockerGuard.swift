@@ -1,7 +1,9 @@
 import ClusterModel
 import CommandKit
+import Foundation
 import ProgramSupport
 import WarrenAPI
+import WarrenProto
 
 /// Keeps the first deploy of a stack from starting empty, or beside its copy in Docker.
 enum DockerGuard {
@@ -15,7 +17,7 @@ enum DockerGuard {
       throw WarrenError(
         .failedPrecondition,
         "the takeover of \(name) from Docker has not finished, and its volumes may be incomplete; nothing was changed; "
-          + "go on with --from-docker, or give it up by removing \(file.path)")
+          + "run 'warren compose up -d --from-docker' again, which goes on, and returns to Docker on Ctrl-C")
     }
     guard !request.ignoresDocker, let docker = DockerInstallation.find(),
       try await !client.allServices(options.callOptions).contains(where: { $0.stack == name })
@@ -25,12 +27,36 @@ enum DockerGuard {
     }
     let project = DockerProject(
       name: name, documents: request.documents, allContainers: containers, allVolumes: volumes)
-    let conflicts = project.conflicts(with: try await client.volumesIfAny(options.callOptions))
+    let conflicts = project.conflicts(with: try await volumesWithData(on: node, client, options))
     if conflicts.isEmpty { return }
     throw WarrenError(
       .failedPrecondition,
-      "project \(name) is Docker's on this machine: \(conflicts.joined(separator: "; ")); nothing was changed; "
-        + "take it over with 'warren compose up -d --from-docker', or leave it alone with --ignore-docker")
+      "Docker has project \(name), or its data, on this machine: \(conflicts.joined(separator: "; ")); "
+        + "nothing was changed; take it over with 'warren compose up -d --from-docker', or go on with --ignore-docker")
+  }
+
+  /// For `docker run`, which would make an empty volume under the name of Docker's.
+  static func check(_ spec: ServiceSpec, _ index: ContainerIndex) async throws {
+    let names = spec.task.namedVolumes.map(\.source)
+    guard !names.isEmpty, index.nodes.localNode != nil, let docker = DockerInstallation.find() else { return }
+    let missing = Set(names).subtracting(try await index.client.volumesIfAny(index.options.callOptions).map(\.name))
+    guard !missing.isEmpty, let (_, volumes) = await contents(of: docker),
+      let name = volumes.first(where: { missing.contains($0.name) && $0.mayHaveData })?.name
+    else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "volume \(name) is Docker's, and would be empty here; nothing was run; take its project over with "
+        + "'warren compose up -d --from-docker', or start anew with 'warren volume create \(name)'")
+  }
+
+  /// Without those whose directory on this machine is empty.
+  static func volumesWithData(
+    on node: ClusterNode, _ client: WarrenClient, _ options: GlobalOptions
+  ) async throws -> [Warren_V1_Volume] {
+    try await client.volumesIfAny(options.callOptions).filter { volume in
+      let path = volume.nodeID == node.id.rawValue ? node.description.mountpoint(ofData: volume.dataID) : nil
+      return volume.hasData_p && path.flatMap { try? FileManager.default.contentsOfDirectory(atPath: $0) } != []
+    }
   }
 
   private static func contents(of docker: DockerInstallation) async -> ([DockerContainer], [DockerVolume])? {

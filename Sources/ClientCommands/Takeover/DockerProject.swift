@@ -34,16 +34,19 @@ struct DockerProject {
   }
 
   /// Why a deploy would lose data or run beside Docker's copy.
-  /// - Parameter own: Warren's volumes.
+  /// - Parameter own: Warren's volumes that have data.
   func conflicts(with own: [Warren_V1_Volume]) -> [String] {
-    let paths = documents.relativePaths.filter { !$0.mount.readOnly }.map(\.mount.source.realPath)
+    let paths = documents.services.flatMap(\.spec.task.writtenPaths).map(\.realPath)
+    let directory = documents.sourceFiles.directory.realPath
+    // With another name it may still be this project, if a -p was forgotten.
     let rivals = allContainers.filter { container in
       let writes = container.mounts.compactMap(\.writtenPath).contains { paths.contains($0.realPath) }
-      return container.isActive && (container.project == name || writes)
+      let isThisProject = container.project == name || container.projectDirectory?.realPath == directory
+      return container.isActive && (isThisProject || writes)
     }
     var volumes = namedVolumes.filter { volume in
       let isShared = documents.volumes.contains { $0.name == volume.name && !$0.options.isEmpty }
-      return !isShared && volume.mayHaveData && !own.contains { $0.name == volume.name && $0.hasData_p }
+      return !isShared && volume.mayHaveData && !own.contains { $0.name == volume.name }
     }.map { "the volume \($0.name)" }
     for container in containers where service(of: container) != nil {
       for mount in container.mounts where mount.isAnonymous && volume(mount.name)?.mayHaveData == true {

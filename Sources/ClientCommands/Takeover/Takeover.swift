@@ -55,15 +55,17 @@ struct Takeover {
 
   private func isDone() async throws -> Bool {
     guard try await site.isDeployed() else { return false }
-    let active = try await site.docker.containers().filter { $0.project == site.project && $0.isActive }
-    if active.isEmpty, !site.file.exists {
+    let own = try await DockerGuard.volumesWithData(on: site.node, site.client, site.options)
+    let conflicts = try await site.survey(request.documents).conflicts(with: own)
+    if conflicts.isEmpty, !site.file.exists {
       Terminal.notes(["Warren runs \(site.project) already, so nothing is taken from Docker"])
       return true
     }
     throw WarrenError(
       .failedPrecondition,
-      "both Warren and Docker have project \(site.project); nothing was changed; to take Docker's data, run "
-        + "'warren compose down --volumes' first; to keep Warren's, run 'docker compose down'")
+      (["Warren runs \(site.project) already"] + conflicts).joined(separator: "; ")
+        + "; nothing was changed; to keep Warren's data, stop Docker's containers and leave --from-docker out; "
+        + "to replace it with Docker's, run 'warren compose down --volumes' first")
   }
 
   private func present(after earlier: TakeoverRecord?) async throws -> TakeoverPlan {
@@ -79,13 +81,22 @@ struct Takeover {
     show("Taking over \(site.project) from Docker\(request.isDryRun ? " would" : ""):")
     for line in plan.lines { show("  \(line)") }
     Terminal.warnings(plan.warnings)
-    guard let last = plan.obstacles.last else { return plan }
-    for obstacle in plan.obstacles.dropLast() { Terminal.safeNote("error: \(obstacle)") }
+    var obstacles = plan.obstacles
+    if request.ignoresUnsupported {
+      Terminal.warnings(plan.differences)
+    } else {
+      obstacles += plan.differences.map {
+        "\($0); use the -f and --env-file that Docker was given, or accept these files with --ignore-unsupported"
+      }
+    }
+    guard let last = obstacles.last else { return plan }
+    for obstacle in obstacles.dropLast() { Terminal.safeNote("error: \(obstacle)") }
     throw WarrenError(.failedPrecondition, "nothing was changed; \(last)")
   }
 
-  private mutating func carryOut(_ plan: TakeoverPlan, _ flag: InterruptFlag, _ waitOptions: GlobalOptions) async throws
-  {
+  private mutating func carryOut(
+    _ plan: TakeoverPlan, _ flag: InterruptFlag, _ waitOptions: GlobalOptions
+  ) async throws {
     try? FileManager.default.removeItem(atPath: site.scratch)
     try FileManager.default.createDirectory(atPath: site.scratch, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: site.scratch) }
@@ -125,8 +136,16 @@ struct Takeover {
     for name in networks { try await site.createNetwork(name) }
     for image in plan.images {
       let name = try await flag.run { try await site.load(image) }
-      if let build = image.build { record.builtImages[build.service] = name }
       Terminal.safeNote("✓ Image taken: \(name)")
+      if let build = image.build {
+        record.builtImages[build.service] = name
+      } else if name != image.name {
+        record.renamedImages[image.name] = name
+        Terminal.warn(
+          "the cluster has another \(image.name), which the next deploy takes; "
+            + "to keep Docker's, write \(name) in the file"
+        )
+      }
     }
     let unbuilt = request.documents.services.filter { service in !plan.images.contains { $0.name == service.image } }
     let built = try await ImageBuilder(client: site.client, options: site.options).build(unbuilt, site.nodes)
@@ -141,8 +160,9 @@ struct Takeover {
     return syncs
   }
 
-  private mutating func stopAndFinish(_ syncs: [VolumeSync], of plan: TakeoverPlan, _ flag: InterruptFlag) async throws
-  {
+  private mutating func stopAndFinish(
+    _ syncs: [VolumeSync], of plan: TakeoverPlan, _ flag: InterruptFlag
+  ) async throws {
     // An earlier run knows the policies from before it changed them.
     let known = Set(record.containers.map(\.id))
     record.containers += plan.containers.filter { !known.contains($0.id) }
@@ -184,14 +204,20 @@ struct Takeover {
     request.images = record.builtImages
     request.intent.pullMissing = true
     request.intent.startExited = true
-    for (index, service) in request.documents.services.enumerated() where service.statedPullPolicy == "always" {
-      request.documents.services[index].spec.task.container.options.pullPolicy = .missing
+    for (index, service) in request.documents.services.enumerated() {
+      var container = service.spec.task.container
+      container.image = record.renamedImages.first { $0.key.isSameImage(as: service.image) }?.value ?? service.image
+      if service.statedPullPolicy == "always" { container.options.pullPolicy = .missing }
+      request.documents.services[index].spec.task.container = container
     }
     return request
   }
 
   private func printWayBack(_ plan: TakeoverPlan) {
-    var back = ["warren stack delete \(site.project)"]
+    // Copies that stayed would later be taken for the current data.
+    var back = ["warren stack delete --volumes \(site.project)"]
+    let externals = plan.volumes.filter { $0.source != nil && !$0.record.hasOwner && $0.record.labels.isEmpty }
+    if !externals.isEmpty { back.append("warren volume delete \(externals.map(\.record.name).joined(separator: " "))") }
     for (policy, group) in Dictionary(grouping: record.containers, by: \.restartPolicy).sorted(on: \.key)
     where policy != "no" {
       back.append("docker update --restart=\(policy) \(group.map(\.name).joined(separator: " "))")
@@ -204,7 +230,7 @@ struct Takeover {
     let lines =
       ["✓ Taken over from Docker: \(site.project)"]
       + ["Turn off any unit or cron job that runs 'docker compose up' for it."]
-      + ["To go back, with the volumes as they were at the switch:"] + back.map { "  \($0)" }
+      + ["To go back to the volumes as they were at the switch (Warren's go to the trash):"] + back.map { "  \($0)" }
       + (free.isEmpty ? [] : ["To free Docker's copy:"] + free.map { "  \($0)" })
     lines.forEach(Terminal.safeNote)
   }

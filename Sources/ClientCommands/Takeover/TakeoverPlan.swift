@@ -1,4 +1,5 @@
 import ClusterModel
+import Glibc
 import Manifests
 import OCI
 import ProgramSupport
@@ -35,6 +36,8 @@ struct TakeoverPlan {
   private(set) var networks: [String] = []
   /// Data would be lost or diverge, so nothing is changed.
   var obstacles: [String] = []
+  /// The files say something else than what Docker runs. The user may accept that.
+  private(set) var differences: [String] = []
   var warnings: [String] = []
   let project: DockerProject
 
@@ -47,14 +50,38 @@ struct TakeoverPlan {
   init(_ project: DockerProject, own: [Warren_V1_Volume]) {
     self.project = project
     for service in documents.services { add(service) }
-    for container in project.containers where container.isActive && project.service(of: container) == nil {
-      obstacles.append(
-        "\(container.name) is no service of these files; add its -f or --profile, or remove it with 'docker rm -f'")
-    }
+    for container in project.allContainers where container.project == project.name { check(container) }
     for volume in project.namedVolumes { add(volume) }
     volumes.removeAll { volume in volume.source == nil && own.contains { $0.name == volume.record.name } }
     for volume in volumes { checkUsers(of: volume, own: own) }
     checkSurroundings()
+  }
+
+  private mutating func check(_ container: DockerContainer) {
+    if container.isOneOff {
+      if container.isActive {
+        obstacles.append("\(container.name) is a run that has not ended; wait for it, or stop it")
+      }
+    } else if let service = project.service(of: container) {
+      compare(container, with: service.spec.task)
+    } else if container.isActive {
+      obstacles.append(
+        "\(container.name) is no service of these files; add its -f or --profile, or remove it with 'docker rm -f'")
+    } else if container.mounts.contains(where: { $0.volume != nil }) {
+      warnings.append("\(container.name) is no service of these files and profiles, so its data stays with Docker")
+    }
+  }
+
+  private mutating func compare(_ container: DockerContainer, with task: TaskSpec) {
+    let own = documents.sourceFiles.composeFiles.map(\.realPath)
+    let files = container.composeFiles.filter { !own.contains($0.realPath) && access($0, F_OK) == 0 }
+    // Values may be secret.
+    let variables = Set(task.container.env).subtracting(container.environment).map(\.keyAndValue.key).sorted()
+    let ports = Set(container.ports.map(\.hostPort)).subtracting(task.ports.map(\.hostPort) + [0]).sorted()
+    let found = files.map { "the file \($0)" } + variables.map { "another value of \($0)" } + ports.map { "port \($0)" }
+    if !found.isEmpty {
+      differences.append("Docker's \(container.name) has \(found.prefix(5).joined(separator: ", "))")
+    }
   }
 
   private mutating func add(_ service: DeclaredService) {
@@ -68,6 +95,11 @@ struct TakeoverPlan {
     }
     if let replicas = service.spec.mode.replicas, found.count > replicas {
       warnings.append("Docker has \(found.count) containers of \(service.spec.name), and Warren starts \(replicas)")
+    }
+    if found.isEmpty {
+      warnings.append(
+        "Docker has no container of \(service.spec.name), so its anonymous volumes start empty, "
+          + "and it gets the image that its tag means now")
     }
     addImage(of: service, found)
     paths = Set(paths + service.spec.task.writtenPaths).sorted()

@@ -33,6 +33,8 @@ struct TakeoverRecord: Codable, Sendable {
   var containers: [Container] = []
   /// By service.
   var builtImages: [String: String] = [:]
+  /// By the name in the file: those that have another name in Warren, because that one means another image there.
+  var renamedImages: [String: String] = [:]
   var hasDeployed = false
   /// Files that have changed since then are compared by content.
   var startedAtSeconds = Int64(Date().timeIntervalSince1970)

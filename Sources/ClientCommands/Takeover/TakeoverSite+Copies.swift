@@ -1,25 +1,39 @@
 import ClusterModel
 import CommandKit
 import Foundation
+import OCI
 import WarrenAPI
 import WarrenProto
 
 /// What a takeover makes in Warren. Each step can be repeated.
 extension TakeoverSite {
+  /// A tag that the cluster has is not moved, because other stacks and nodes rely on what it means.
   /// - Returns: its name in Warren.
   func load(_ image: TakeoverPlan.Image) async throws -> String {
-    var name = image.name
+    let inventory = await ImageInventory(of: nodes, client)
+    let id = String(image.source.trimmingPrefix("sha256:").prefix(12))
     if let build = image.build {
-      let id = image.source.trimmingPrefix("sha256:").prefix(12)
-      name = await ImageInventory(of: nodes, client).reference(forBuild: String(id), of: build.repository)
-    } else if !name.split(separator: "/").suffix(1).joined().contains(":") {
-      name += ":latest"
+      let name = inventory.reference(forBuild: id, of: build.repository)
+      _ = try await load(image.source, as: name)
+      return name
     }
+    let known = inventory.copies(of: image.name)
+    if known.isEmpty {
+      _ = try await load(image.source, as: try ImageReference(image.name).description)
+      return image.name
+    }
+    let name = "localhost/from-docker:\(id)"
+    let loaded = try await load(image.source, as: name)
+    guard known.allSatisfy({ $0.digest == loaded.first?.digest }) else { return name }
+    _ = try await client.removeImages(loaded, options.callOptions)
+    return image.name
+  }
+
+  private func load(_ id: String, as name: String) async throws -> [Warren_V1_Image] {
     try await LocalProgram.withTemporaryDirectory(in: scratch) { directory in
-      let archive = try await docker.save(image.source, as: name, in: directory)
-      _ = try await client.loadImages(try ArchiveFile(archive), on: node.id.rawValue, options.streamOptions)
+      let archive = try await docker.save(id, as: name, in: directory)
+      return try await client.loadImages(try ArchiveFile(archive), on: node.id.rawValue, options.streamOptions)
     }
-    return name
   }
 
   /// - Returns: nil for a volume that is used where it is.

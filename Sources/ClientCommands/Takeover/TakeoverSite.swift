@@ -49,11 +49,15 @@ struct TakeoverSite: Sendable {
     return volumes.filter { record.volumes.contains($0.name) && (record.hasDeployed || $0.lastUsers.isEmpty) }
   }
 
-  /// Reads and measures all that is to be carried over.
-  func plan(_ documents: DocumentSet, after record: TakeoverRecord?) async throws -> TakeoverPlan {
-    let found = DockerProject(
+  func survey(_ documents: DocumentSet) async throws -> DockerProject {
+    DockerProject(
       name: project, documents: documents, allContainers: try await docker.containers(),
       allVolumes: try await docker.volumes())
+  }
+
+  /// Reads and measures all that is to be carried over.
+  func plan(_ documents: DocumentSet, after record: TakeoverRecord?) async throws -> TakeoverPlan {
+    let found = try await survey(documents)
     let all = try await client.volumesIfAny(options.callOptions)
     let made = copies(of: record, among: all)
     var plan = TakeoverPlan(found, own: all.filter { !made.contains($0) })
@@ -90,7 +94,6 @@ struct TakeoverSite: Sendable {
   }
 
   private func measureImages(_ plan: inout TakeoverPlan) async throws {
-    let services = try await client.allServices(options.callOptions)
     var images: [TakeoverPlan.Image] = []
     for var image in plan.images {
       guard let found = try await docker.image(image.source) else {
@@ -105,9 +108,6 @@ struct TakeoverSite: Sendable {
       image.source = found.id
       image.bytes = found.bytes
       images.append(image)
-      for other in services.map(\.spec) where other.task.container.image.isSameImage(as: image.name) {
-        plan.warnings.append("\(other.name) uses \(image.name) too, and gets Docker's version at its next deploy")
-      }
     }
     plan.images = images
   }

@@ -5,6 +5,8 @@ package enum RunText {
   /// `[SOURCE:]TARGET[:OPTIONS]`.
   /// - Parameter absolute: resolves a relative path.
   package static func mount(_ text: String, absolute: (String) -> String) throws -> Mount {
+    // Warren sets no SELinux labels.
+    let text = text.replacing(/:[zZ]$|,[zZ]\b/, with: "").replacing(/:[zZ],/, with: ":")
     let source = String(text.prefix { $0 != ":" })
     if source == text, text.hasPrefix("/") { return Mount(kind: .volume, target: text) }
     var mount = try MountText.parse(source.hasPrefix(".") ? absolute(source) + text.dropFirst(source.count) : text)

@@ -1,5 +1,6 @@
 import ClusterModel
 import Containerd
+import Foundation
 import ProgramSupport
 import WarrenAPI
 import WarrenProto
@@ -7,10 +8,15 @@ import WarrenProto
 /// Finds Docker's containers that would compete with this node's tasks after a boot.
 enum DockerCheck {
   /// Empty on a machine without Docker.
-  static func checks(containerdSocket: String) async -> [DoctorCheck] {
+  static func checks(containerdSocket: String, dataDirectory: String) async -> [DoctorCheck] {
+    let records = (try? FileManager.default.contentsOfDirectory(atPath: "\(dataDirectory)/takeovers")) ?? []
+    if let project = records.sorted().first(where: { $0.hasSuffix(".json") })?.dropLast(".json".count) {
+      let detail = "the takeover of \(project) has not finished, so it may run neither in Docker nor in Warren"
+      return [.warning("docker", detail, fix: "run 'warren compose up -d --from-docker' again")]
+    }
     guard let docker = DockerInstallation.find(), docker.isReadable else { return [] }
-    let containers = docker.storedContainers
-    if !containers.contains(where: \.startsAtBoot) { return [check(containers, beside: [])] }
+    let containers = docker.storedContainers.filter { $0.startsAtBoot || $0.isRunning && docker.socket != nil }
+    if containers.isEmpty { return [check([], beside: [])] }
     // Without a containerd no task runs.
     let memos = try? await withDeadline(.seconds(5)) { try await ContainerdProbe.memos(containerdSocket) }
     let tasks = (memos ?? []).compactMap { try? ClusterTask(wire: Warren_V1_Task(serializedBytes: $0)) }
@@ -18,13 +24,14 @@ enum DockerCheck {
   }
 
   static func check(_ containers: [DockerContainer], beside tasks: [ClusterTask]) -> DoctorCheck {
-    let rivals = containers.filter(\.startsAtBoot).sorted(on: \.name).compactMap { container in
+    let rivals = containers.sorted(on: \.name).compactMap { container in
       tasks.lazy.compactMap { shared(by: container, and: $0) }.first.map { (name: container.name, what: $0) }
     }
     if rivals.isEmpty { return .ok("docker", "starts no container at boot on Warren's ports or paths") }
     let names = rivals.map(\.name).joined(separator: " ")
     return .warning(
-      "docker", "at the next boot it starts " + rivals.map { "\($0.name) on \($0.what)" }.joined(separator: ", "),
+      "docker",
+      "now or at the next boot it starts " + rivals.map { "\($0.name) on \($0.what)" }.joined(separator: ", "),
       fix: "run 'docker update --restart=no \(names)' and 'docker stop \(names)'")
   }
 
@@ -32,8 +39,14 @@ enum DockerCheck {
     if let port = task.spec.ports.first(where: { container.ports.contains(where: $0.conflicts) }) {
       return "port \(port.hostPort) of \(task.serviceName)"
     }
+    // A file manager or a backup program has all of / or /srv.
     let written = container.mounts.compactMap(\.writtenPath).map(\.realPath)
     let paths = task.spec.writtenPaths + task.volumes.compactMap(\.options.boundPath)
-    return paths.first { written.contains($0.realPath) }.map { "\($0) of \(task.serviceName)" }
+    let path = paths.map(\.realPath).first { path in
+      written.contains { $0 == path || $0.overlaps(path: path) && $0.split(separator: "/").count > 1 }
+    }
+    if let path { return "\(path) of \(task.serviceName)" }
+    return task.serviceName == "\(container.project ?? "")_\(container.service)"
+      ? "its copy of \(task.serviceName)" : nil
   }
 }

@@ -8,7 +8,7 @@ package enum Doctor {
   package static func checks(dataDir: String, settings: DaemonSettings) async throws -> [DoctorCheck] {
     let probe = try probe(dataDir, settings)
     let machine = DoctorRules.checks(await probe.facts())
-    return await machine + DockerCheck.checks(containerdSocket: probe.containerdSocket)
+    return await machine + DockerCheck.checks(containerdSocket: probe.containerdSocket, dataDirectory: dataDir)
   }
 
   private static func probe(_ dataDir: String, _ said: DaemonSettings) throws -> DoctorProbe {

@@ -26,6 +26,8 @@ package struct DockerContainer: Sendable {
   package var imageID: String
   package var image: String
   package var labels: [String: String]
+  /// `KEY=VALUE`, with those of its image.
+  package var environment: [String]
   package var mounts: [Mount]
   package var networks: [String]
   package var ports: [PublishedPort]
@@ -40,6 +42,10 @@ package struct DockerContainer: Sendable {
   package var service: String { labels["com.docker.compose.service"] ?? "" }
   package var number: Int { labels["com.docker.compose.container-number"].flatMap { Int($0) } ?? 1 }
   package var isOneOff: Bool { labels["com.docker.compose.oneoff"] == "True" }
+  package var projectDirectory: String? { labels["com.docker.compose.project.working_dir"] }
+  package var composeFiles: [String] {
+    labels["com.docker.compose.project.config_files", default: ""].split(separator: ",").map(String.init)
+  }
 
   /// `always` and `on-failure` also start a container that `docker stop` has stopped.
   package var startsAtBoot: Bool {
@@ -66,6 +72,7 @@ package struct DockerContainer: Sendable {
     imageID = document.Image
     image = document.Config.Image ?? ""
     labels = document.Config.Labels ?? [:]
+    environment = document.Config.Env ?? []
     mounts = (document.Mounts ?? Array((document.MountPoints ?? [:]).values)).sorted { $0.target < $1.target }
     networks = document.NetworkSettings?.Networks?.keys.sorted() ?? []
     isRunning = document.State.Running
@@ -91,6 +98,7 @@ package struct DockerContainer: Sendable {
     struct Configuration: Decodable {
       let Image: String?
       let Labels: [String: String]?
+      let Env: [String]?
     }
     struct Status: Decodable {
       let Running: Bool

@@ -98,8 +98,9 @@ package struct DrillRunner: Sendable {
         + "\(ByteCount.text(max(spare, 0))); try again when the node is less busy")
   }
 
-  private func restore(_ plan: DrillPlan, from listing: RestoreSources.Listing, with access: BackupAccess) async throws
-  {
+  private func restore(
+    _ plan: DrillPlan, from listing: RestoreSources.Listing, with access: BackupAccess
+  ) async throws {
     let attempts = try store.view.findOperation(id.rawValue).attempts
     guard attempts < VolumeMover.mostAttempts else {
       throw WarrenError(

@@ -10,8 +10,9 @@ struct BackupTurns: Sendable {
   private let taken = NIOLockedValueBox<Set<String>>([])
 
   /// - Parameter body: gets, for each data id, the id under which its copy is to be made.
-  func withCopyIDs<Value>(for ids: Set<String>, _ body: ([String: String]) async throws -> Value) async throws -> Value
-  {
+  func withCopyIDs<Value>(
+    for ids: Set<String>, _ body: ([String: String]) async throws -> Value
+  ) async throws -> Value {
     var waited = Duration.zero
     while !take(ids) {
       guard waited < Self.longestWait else {

@@ -4,6 +4,7 @@ import Testing
 import WarrenAPI
 import WarrenProto
 
+@testable import ManagerCore
 @testable import Stacks
 
 @Suite struct DeployIntentTests {
@@ -96,6 +97,23 @@ import WarrenProto
       try fixture.commit(request)
       #expect(try [container(), container("worker")].map(\.image) == ["localhost/web:1", "localhost/web:1"])
     }
+  }
+
+  @Test(arguments: ["n1", "n2"]) mutating func aPortOnOneAddressStaysOnTheNodeOfItsFirstDeploy(node: String) throws {
+    try fixture.cluster.addNode("n2")
+    try fixture.cluster.update { transaction in
+      var second = try #require(transaction.view.node("n2"))
+      second.description.underlay = Underlay(publicKey: [2])
+      try transaction.put(second)
+      try AddressRules.admitNodesToNetwork(in: &transaction)
+    }
+    fixture.connected.insert("n2")
+    file.services[0].task.ports = [PublishedPort(hostIP: "127.0.0.1", hostPort: 8001, containerPort: 80)]
+    try deploy { $0.localNodeID = node }
+    file.services[0].task.container.image = "app:2"
+    try deploy { $0.localNodeID = node == "n1" ? "n2" : "n1" }
+    let nodes = Set(fixture.view.tasks.map(\.nodeID))
+    #expect(nodes == [NodeID(node)])
   }
 
   @Test mutating func aPortThatWarrenKeepsIsNotPublishedOnAllNodes() throws {

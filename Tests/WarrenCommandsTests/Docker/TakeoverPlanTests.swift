@@ -76,6 +76,17 @@ struct TakeoverPlanTests {
     }
   }
 
+  @Test func `A variable that differs is named without its value`() throws {
+    let plan = TakeoverPlan(try project("db: {image: 'box:1', environment: [KEY=secret]}", [container("db")]), own: [])
+    #expect(plan.differences == ["Docker's shop-db-1 has another value of KEY"])
+  }
+
+  @Test func `A writer of the same path is a conflict under any project name`() throws {
+    let other = try container("db", of: "prod", mounts: ["/srv/db:/data"])
+    let found = try project("db: {image: 'box:1', volumes: ['/srv/db:/data']}", [other])
+    #expect(found.conflicts(with: []) == ["Docker runs prod-db-1"])
+  }
+
   @Test func `Two services cannot have one container name`() {
     #expect(throws: DocumentError.self) {
       _ = try project("a: {image: x, container_name: db}, b: {image: x, container_name: db}", [])
@@ -85,7 +96,7 @@ struct TakeoverPlanTests {
   @Test func `The record of version 1 is read`() throws {
     let json = """
       {"version": 1, "stage": "deploying", "volumes": ["a"], "networks": [], "builtImages": {}, "hasDeployed": true,
-       "startedAtSeconds": 1, "containers": [
+       "renamedImages": {}, "startedAtSeconds": 1, "containers": [
         {"id": "1", "name": "db", "restartPolicy": "always", "wasRunning": true, "startedAt": "", "rank": 0}]}
       """
     let record = try JSONDecoder().decode(TakeoverRecord.self, from: Data(json.utf8))

@@ -17,7 +17,7 @@ check "a cluster begins" starts h1 cluster init --node-id m1 --manager-only
 add() { w h1 alert add "$1" "http://h2:8000/$1/HOOKSECRET" "${@:2}"; }
 
 echo "  -- bad input"
-check "a URL without a scheme" fails 2 'http:// or https://' w h1 alert add a h2/HOOKSECRET
+check "a URL without a scheme" fails 2 'does not begin with http://' w h1 alert add a h2/HOOKSECRET
 check "the URL in the name's place" fails 2 'name of the alert' w h1 alert add http://h2/HOOKSECRET a
 check "an unknown stack" fails 3 'no stack' add a --stack shop
 check "a delay of days" fails 2 'out of range' add a --after 2d

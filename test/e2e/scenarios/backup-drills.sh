@@ -55,10 +55,13 @@ check "and started again" starts h1 start
 check "the drill is begun again, and passes" wait $drill
 check "it leaves nothing" has_no_drill
 
+# The first receiver holds back the end of a condition that has returned.
+api alert add second http://store:8000/json/hook --after 0s >/dev/null
 check "rows are lost, and backed up" sql 'delete from orders; checkpoint'
 api backup run >/dev/null
 check "drills on a schedule" api backup update offsite --drill '* * * * *'
 check "find that" eventually 240 backup_conditions backup-drill-failed
+check "and report it" eventually 60 received json 'any(.text | test("second. CRITICAL: the drill"))'
 api backup update offsite --drill never >/dev/null
 check "and clean up" eventually 180 has_no_drill
 check "deleting the destination" api backup delete offsite

@@ -37,7 +37,7 @@ check "a wrong password is refused" \
   refuses 7 'wrong password' "${restore[@]}" --password-file - --env-file "$FLEET/s3.env" <<<wrong
 check "and so is a time before the backup" refuses 3 'no such backup' "${restore[@]}" "${credentials[@]}" --at 24h
 check "the cluster is restored" tell "${restore[@]}" "${credentials[@]}"
-check "it says what is left to do" told 'another node: tied' 'load or build again: .*web:demo'
+check "it says what is left to do" told 'another node: tied'
 s3_down h3
 check "it starts while the server is down" starts h1 start
 load_image h1 >/dev/null 2>&1

@@ -68,7 +68,7 @@ check "and names that disk" told "rows/table .on the volume's own disk"
 on h2 dd if="$table" iflag=nocache count=0 status=none
 check "once the service reads it too" not api volume verify rows
 check "the earlier version is in the trash" equal \
-  "$(on h2 sh -c 'md5sum <"$(dirname "$(grep -lx rows-differed "$0"/*.trash/name)")/data/table"' $volumes)" "$good"
+  "$(on h2 sh -c 'md5sum <"$(dirname "$(grep -lx rows-differed "$0"/*.trash/name)")/data/table"' "$volumes")" "$good"
 check "and the copies go on" api volume verify rows
 
 sum=$(run db 'busybox md5sum /rows/table')

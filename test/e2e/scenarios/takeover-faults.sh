@@ -17,7 +17,7 @@ services:
   db:
     image: postgres:debian
     restart: always
-    environment: {POSTGRES_PASSWORD: s3cret}
+    environment: {POSTGRES_PASSWORD: "${PASSWORD:-s3cret}"}
     volumes: [rows:/var/lib/postgresql/data]
     healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 1s, retries: 90}
   web:
@@ -50,6 +50,8 @@ dock run -d --name other -v uploads:/uploads box:1 >/dev/null
 check "a volume that another container writes to is refused" prints 1 'other writes to volume uploads' \
   compose up -d --from-docker
 dock rm -f other >/dev/null
+check "and so is a forgotten variable" prints 1 'another value of POSTGRES_PASSWORD' \
+  in_project PASSWORD=other "$WARREN" compose up -d --from-docker
 check "a deploy that fails" prints 1 "Docker's containers run as before" \
   in_project COMMAND=missing "$WARREN" compose up -d --from-docker
 check "is undone" is_undone
@@ -66,6 +68,7 @@ check "and undone" is_undone
 eventually 60 dock exec shop-db-1 "${SQL[@]}" 'insert into rows values (0)'
 check "another is killed there" end_at KILL 'containers stopped'
 check "a plain deploy does not take its copies" prints 1 'has not finished' compose up -d --ignore-docker
+check "and doctor names it" eval 'on_host "$WARREN" doctor | grep "takeover of shop has not finished"'
 check "the next is killed while it deploys" end_at KILL 'Service created'
 check "and the last goes on" prints 0 'docker update --restart=on-failure:3 shop-web-1' compose up -d --from-docker
 

@@ -20,13 +20,19 @@ struct Project: Sendable {
     return options
   }
 
-  func serviceName(_ key: String) -> String { "\(name)_\(key)" }
+  func serviceName(_ key: String) -> String { "\(name)_\(resolved(key))" }
   func key(_ serviceName: String) -> String { String(serviceName.trimmingPrefix("\(name)_")) }
   func entry(_ key: String) -> ComposeOutline.Service? { outline?.services.first { $0.key == key } }
+
+  /// The key of the service that has this key or this `container_name`.
+  private func resolved(_ text: String) -> String {
+    (entry(text) ?? outline?.services.first { $0.containerName == text })?.key ?? text
+  }
 
   /// The named services of the file, or all whose profile is selected.
   func keys(_ named: [String], withDependencies: Bool = false) throws(WarrenError) -> Set<String> {
     let all = outline?.services ?? []
+    let named = named.map(resolved)
     try Self.require(named, among: all.map(\.key))
     let enabled = Set(all.filter(\.isEnabled).map(\.key))
     if named.isEmpty { return enabled }
@@ -36,7 +42,8 @@ struct Project: Sendable {
   /// `keys`, and the services that restart with them, directly or not.
   func restarting(with keys: [String]) -> [String] {
     let enabled = outline?.services.filter(\.isEnabled) ?? []
-    return Self.closure(of: keys) { key in enabled.filter { $0.restartsWith.contains(key) }.map(\.key) }.sorted()
+    return Self.closure(of: keys.map(resolved)) { key in enabled.filter { $0.restartsWith.contains(key) }.map(\.key) }
+      .sorted()
   }
 
   /// The deployed ones of the named services, sorted by name.
@@ -61,8 +68,9 @@ struct Project: Sendable {
     return containers(of: services, among: try tasks.map { try ClusterTask(wire: $0) }, withOneOffs: withOneOffs)
   }
 
-  func containers(of services: [Warren_V1_Service], among tasks: [ClusterTask], withOneOffs: Bool) -> [ProjectContainer]
-  {
+  func containers(
+    of services: [Warren_V1_Service], among tasks: [ClusterTask], withOneOffs: Bool
+  ) -> [ProjectContainer] {
     let byService = Dictionary(grouping: tasks, by: \.serviceID.rawValue)
     return services.flatMap { service in
       byService[service.id, default: []].filter { $0.isOneOff ? withOneOffs : $0.desiredState == .running }
@@ -92,8 +100,9 @@ struct Project: Sendable {
     for name in names { Terminal.note("✓ Service \(result): \(name)") }
   }
 
-  func delete(_ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient) async throws
-  {
+  func delete(
+    _ services: [Warren_V1_Service], withAnonymousVolumes: Bool = false, _ client: WarrenClient
+  ) async throws {
     // Those that wait go first, because deleting what they wait for would start them.
     for service in services.filter(\.waitsToStart) + services.filter({ !$0.waitsToStart }) {
       _ = try await client.delete(service, options.callOptions)
