@@ -355,6 +355,8 @@ def update_policy(stated: Json) -> Json:
 def spec(key: str, service: Json, config: Json) -> Json:
     deploy = service.get("deploy", {})
     labels = service.get("labels", {}) | deploy.get("labels", {}) | STACK_LABEL
+    if "container_name" in service:
+        labels["io.warren.container-name"] = service["container_name"]
     is_global = deploy.get("mode") in ("global", "global-job")
     # Compose adds a dependency on the owner of the network. Warren's task waits for the owner by `networkOf`.
     after = [name for name in service.get("depends_on", {}) if name != network_owner(service, config)]

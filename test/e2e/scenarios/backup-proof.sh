@@ -21,7 +21,7 @@ put h1 shop/compose.yaml 'services:
     x-warren:
       backup:
         verify: >-
-          grep saved /files/marker && echo drill >/rows/marker && echo drill >/files/marker &&
+          grep saved /files/marker && echo drill >>/rows/marker && echo drill >>/files/marker &&
           busybox wget -q -O - http://db/ && ! busybox timeout 2 busybox wget -q -O - http://$$(cat /rows/node):8000/
   agent: {image: "web:demo", privileged: true, stop_grace_period: 0s}
 volumes:

@@ -41,6 +41,9 @@ check "and counts" eventually 5 has_replicas web 1/1
 check "and is in its port" eventually 5 answers 8088
 pid=$(field web .status.pid)
 (warren events -f || true) >"$MACHINE/events" 2>&1 &
+# On a busy machine the stream may open after the change.
+is_following() { warren network create probe && warren network delete probe && grep probe "$MACHINE/events"; }
+check "events are followed" eventually 30 is_following
 check "it loses its readiness" inside web 'busybox rm /www/ready'
 check "and does not count" eventually 5 has_replicas web 0/1
 check "and is in no port" eventually 5 refuses 8088
