@@ -33,11 +33,11 @@ exec /usr/bin/restic "\$@"
 END
   on "$1" mount -t tmpfs programs /usr/local/bin && on "$1" install "$FLEET/restic" /usr/local/bin
 }
-# check_meets_lock HOST: starts a check there, which needs the repository to itself. Sets checking.
-check_meets_lock() {
+# prune_meets_lock HOST: starts a prune there, which needs the repository to itself. Sets pruning.
+prune_meets_lock() {
   : >"$FLEET/unlocks"
-  w "$1" backup check >"$log/check" 2>&1 &
-  checking=$!
+  w "$1" backup prune >"$log/prune" 2>&1 &
+  pruning=$!
   eventually 60 grep -x 0 "$FLEET/unlocks"
 }
 succeeds() { wait "$1" || { cat "$log/$2" && return 1; }; }
@@ -55,14 +55,14 @@ on h1 sysctl -qw kernel.ns_last_pid=20000
 
 check "a backup is under way" pause_backup
 check "at background priority" equal "$(on h1 cat "/proc/$restic/oom_score_adj")" 1000
-check "the clone tries to remove stale locks" check_meets_lock h2
+check "the clone tries to remove stale locks" prune_meets_lock h2
 check "and leaves the backup's" has_lock
 ends KILL h2
-check "the site itself tries" check_meets_lock h1
+check "the site itself tries" prune_meets_lock h1
 check "and leaves it too" has_lock
 on h1 kill -CONT "$restic"
 check "the backup succeeds" succeeds "$backup" backup
-check "and then the check" succeeds "$checking" check
+check "and then the prune" succeeds "$pruning" prune
 
 check "another backup is under way" pause_backup
 on h1 kill -KILL "$restic"
@@ -72,7 +72,8 @@ take_pid() {
     env --default-signal sleep 1000 >/dev/null 2>&1 & [ $! = "$0" ]' "$restic"
 }
 check "another process gets its pid" eventually 10 take_pid
-check "a check removes the stale lock, and finds no damage" api backup check --read-data
+check "a prune removes the stale lock" api backup prune
+check "and a check finds no damage" api backup check --read-data
 check "that process was not signalled" equal "$(on h1 ps -o state=,comm= -p "$restic" | xargs)" "S sleep"
 
 mark db /d two
