@@ -1,4 +1,5 @@
 import ClusterModel
+import ClusterSecurity
 import Foundation
 import ProgramSupport
 import SystemPackage
@@ -58,7 +59,9 @@ struct TakeoverFile: Sendable {
   /// One takeover runs at a time, until the descriptor is closed.
   func lock() throws -> FileDescriptor {
     mkdir(directory, 0o700)
-    let lock = try explained { try FileDescriptor.open(directory, .readOnly, options: .closeOnExec) }
+    guard let lock = try? FileDescriptor.open(directory, .readOnly, options: .closeOnExec) else {
+      throw WarrenError(.failedPrecondition, "cannot create \(directory); check that disk")
+    }
     if flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 { return lock }
     try? lock.close()
     throw WarrenError(.conflict, "another takeover from Docker runs on this machine; wait for it to end")
@@ -75,33 +78,11 @@ struct TakeoverFile: Sendable {
       "\(path) is damaged, or from a later version; check Docker's containers and Warren's volumes, and remove it")
   }
 
-  func write(_ record: TakeoverRecord) throws {
-    try explained {
-      let file = try FileDescriptor.open(
-        path + ".new", .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
-      try file.closeAfter {
-        try file.writeAll(try JSONEncoder().encode(record))
-        guard fsync(file.rawValue) == 0, rename(path + ".new", path) == 0 else { throw Errno(rawValue: errno) }
-      }
-      try syncDirectory()
-    }
-  }
+  func write(_ record: TakeoverRecord) throws { try PrivateFile(path).write(Array(JSONEncoder().encode(record))) }
 
+  /// A record that stayed would refuse every later deploy.
   func remove() throws {
-    try explained {
-      guard unlink(path) == 0 || errno == ENOENT else { throw Errno(rawValue: errno) }
-      try syncDirectory()
-    }
-  }
-
-  private func syncDirectory() throws {
-    let parent = try FileDescriptor.open(directory, .readOnly, options: .closeOnExec)
-    try parent.closeAfter { if fsync(parent.rawValue) != 0 { throw Errno(rawValue: errno) } }
-  }
-
-  private func explained<Value>(_ body: () throws -> Value) throws -> Value {
-    do { return try body() } catch let error as Errno {
-      throw WarrenError(.failedPrecondition, "cannot write \(path); \(error); check that disk")
-    }
+    PrivateFile(path).remove()
+    if exists { throw WarrenError(.failedPrecondition, "cannot remove \(path); check that disk, and remove it") }
   }
 }
