@@ -28,6 +28,7 @@ struct BackupRepairCommand: AsyncParsableCommand {
       }
     }
     try results.print("steps", format)
-    if format.isText { Terminal.safeLine("✓ Backup \(name) is whole; \(counted(results.lostCount, "snapshot")) lost") }
+    let lost = counted(results.lostCount, "snapshot")
+    if format.isText { Terminal.safeLine("✓ Backup \(name) is whole; \(lost) lost") }
   }
 }

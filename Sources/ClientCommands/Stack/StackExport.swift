@@ -51,7 +51,7 @@ struct StackExport: AsyncParsableCommand {
     return texts
   }
 
-  /// For a shell. The names come from whoever deployed the stack.
+  /// Quoted for a shell, because the stored names are untrusted input.
   private static func arguments(for files: Warren_V1_ProjectFiles) -> String {
     let words =
       files.composeFiles.flatMap { ["-c", place(of: $0)] } + files.envFiles.flatMap { ["--env-file", place(of: $0)] }
@@ -64,7 +64,7 @@ struct StackExport: AsyncParsableCommand {
 
   private func write(_ files: [Warren_V1_ProjectFiles.File]) throws {
     let manager = FileManager.default
-    // The names come from whoever deployed the stack.
+    // The stored names are untrusted input, and must stay inside the directory.
     if let file = files.first(where: { !"/\(Self.place(of: $0.path))".isCleanAbsolutePath }) {
       throw WarrenError(
         .dataLoss, "the stack has a file named \(file.path.quoted); nothing was written; deploy it again")

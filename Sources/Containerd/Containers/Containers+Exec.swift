@@ -34,7 +34,7 @@ extension Containers {
       }
       guard command.isDetached else { return exec.run(streams, input: input) }
       let output = exec.run(streams, input: AsyncStream { $0.finish() })
-      // A stream that nobody reads would end the command.
+      // Dropping the stream would kill the command, so a task drains it.
       Task { for try await _ in output {} }
       return AsyncThrowingStream {
         $0.yield(.exit(0))

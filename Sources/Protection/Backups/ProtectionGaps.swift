@@ -66,7 +66,7 @@ package enum ProtectionGaps {
     let untold = Set(view.services.filter { Drill.stack(labelled: $0.spec.labels) == nil }.map { $0.spec.stack ?? "" })
     if !told.contains(""), !untold.isSubset(of: told) {
       let scope = told.isEmpty ? "" : " outside \(told.sorted().joined(separator: ", "))"
-      gaps.append(gap("no-alert", "", "nobody is told when something fails\(scope)", "warren alert add NAME URL"))
+      gaps.append(gap("no-alert", "", "no alert reports a failure\(scope)", "warren alert add NAME URL"))
     }
     let vital = view.nodes.filter(\.isManager).map(\.id.rawValue).sorted()
     if vital.count < 3, !view.alertReceivers.contains(where: { $0.format == .heartbeat }) {
