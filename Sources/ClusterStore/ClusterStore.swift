@@ -92,6 +92,7 @@ package final class ClusterStore: Sendable {
     defer { state.withLockedValue { $0.proposed[bytes] = nil } }
     do {
       _ = try await attached.propose(bytes, in: term)
+      Self.reviewer?.committed()
       return result
     } catch is StoreRejection {
       return nil
@@ -103,7 +104,13 @@ package final class ClusterStore: Sendable {
     _ body: (inout StoreTransaction) throws -> Result
   ) -> (outcome: Swift.Result<Result, any Error>, command: StoreCommand, index: UInt64) {
     var transaction = StoreTransaction(base: view)
-    let outcome = Swift.Result { try body(&transaction) }
+    let reviewer = Self.reviewer
+    transaction.caller = reviewer?.caller ?? ""
+    let outcome = Swift.Result {
+      let result = try body(&transaction)
+      if let reviewer, !transaction.command(at: .epoch).changes.isEmpty { try reviewer.review(&transaction) }
+      return result
+    }
     return (outcome, transaction.command(at: now()), transaction.base.index)
   }
 

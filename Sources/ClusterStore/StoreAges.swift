@@ -7,6 +7,7 @@ struct StoreAges<ID: Hashable & Sendable>: Sendable {
   private var next: UInt64 = 0
 
   var oldest: ID? { byNumber[first] }
+  var count: Int { byNumber.count }
 
   /// Oldest first.
   var ordered: some Sequence<ID> { (first..<next).lazy.compactMap { byNumber[$0] } }

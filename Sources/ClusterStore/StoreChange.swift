@@ -20,6 +20,8 @@ package indirect enum StoreChange: Sendable, Equatable {
   case alert(old: AlertReceiver?, new: AlertReceiver?)
   case certificate(old: IngressCertificate?, new: IngressCertificate?)
   case acmeAccount(old: ACMEAccount?, new: ACMEAccount?)
+  case context(old: IssuedContext?, new: IssuedContext?)
+  case auditRecord(old: AuditRecord?, new: AuditRecord?)
   case image(old: ImageRecord?, new: ImageRecord?)
   case stack(old: ClusterStack?, new: ClusterStack?)
   case stackDeploy(old: StackDeploy?, new: StackDeploy?)
@@ -43,6 +45,8 @@ package indirect enum StoreChange: Sendable, Equatable {
     case .alert: .alert
     case .certificate: .certificate
     case .acmeAccount: .acmeAccount
+    case .context: .context
+    case .auditRecord: .auditRecord
     case .image: .image
     case .stack: .stack
     case .stackDeploy: .stackDeploy

@@ -33,6 +33,8 @@ extension Warren_V1_StoreChange.OneOf_Change {
       case .alertReceiver(let wire): try AlertReceiver(wire: wire)
       case .certificate(let wire): try IngressCertificate(wire: wire)
       case .acmeAccount(let wire): ACMEAccount(wire: wire)
+      case .context(let wire): try IssuedContext(wire: wire)
+      case .auditRecord(let wire): try AuditRecord(wire: wire)
       case .image(let wire): ImageRecord(wire: wire)
       case .stack(let wire): try ClusterStack(wire: wire)
       case .stackDeploy(let wire): try StackDeploy(wire: wire)

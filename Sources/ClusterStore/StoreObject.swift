@@ -11,6 +11,7 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
   case image = 17
   case alert = 18
   case certificate = 25, acmeAccount
+  case context = 27, auditRecord
 
   package var objectType: any StoreObject.Type {
     switch self {
@@ -30,6 +31,8 @@ package enum StoreObjectKind: UInt8, Sendable, Hashable, CaseIterable {
     case .alert: AlertReceiver.self
     case .certificate: IngressCertificate.self
     case .acmeAccount: ACMEAccount.self
+    case .context: IssuedContext.self
+    case .auditRecord: AuditRecord.self
     case .image: ImageRecord.self
     case .stack: ClusterStack.self
     case .stackDeploy: StackDeploy.self
@@ -255,6 +258,25 @@ extension ClusterOperation: StoreObject {
     case .undeleteVolume(let request, _): ["\(kind.rawValue)/\(request.copy.dataID)"]
     default: ["\(kind.rawValue)/\(subject)"]
     }
+  }
+}
+
+extension IssuedContext: StoreObject {
+  package static let storeCases = StoreCases(kind: .context, change: StoreChange.context) { .context($0.wire) }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.contexts }
+  package var requiredFeatureLevel: FeatureLevel { .verification }
+}
+
+extension AuditRecord: StoreObject {
+  package static let storeCases = StoreCases(kind: .auditRecord, change: StoreChange.auditRecord) {
+    .auditRecord($0.wire)
+  }
+  package static var table: WritableKeyPath<StoreView, StoreTable<Self>> { \.auditRecords }
+  package var requiredFeatureLevel: FeatureLevel { .verification }
+
+  /// No update makes a refusal of a record, so it stays in its list.
+  package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
+    view[keyPath: (old ?? new)?.result == .denied ? \.refusalAges : \.auditAges].move(old?.id, to: new?.id)
   }
 }
 

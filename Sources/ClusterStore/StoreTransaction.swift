@@ -8,6 +8,8 @@ package struct StoreTransaction {
   /// The objects put, removed or checked, each once, in the order of first touch.
   private(set) var touched: [StoreObjectKey] = []
   private var known: Set<StoreObjectKey> = []
+  /// As `AuditRecord.caller`; empty for the cluster's own work.
+  package internal(set) var caller = ""
 
   package init(base: StoreView) {
     self.base = base

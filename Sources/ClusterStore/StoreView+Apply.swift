@@ -24,7 +24,16 @@ extension StoreView {
     while let oldest = surplusRequest(at: command.proposedAt), let change = RequestRecord.drop(oldest.rawValue, from: &self) {
       changes.append(change)
     }
+    while let oldest = surplusAuditRecord, let change = AuditRecord.drop(oldest.rawValue, from: &self) {
+      changes.append(change)
+    }
     return changes
+  }
+
+  /// It is dropped here and not in the transaction, because concurrent calls would all conflict over it.
+  private var surplusAuditRecord: AuditRecord.ID? {
+    if auditAges.count > AuditRecord.mostKept { return auditAges.oldest }
+    return refusalAges.count > AuditRecord.mostRefusals ? refusalAges.oldest : nil
   }
 
   /// The oldest request record, when there are too many.

@@ -31,6 +31,8 @@ extension StoreView {
     message.alertReceivers = sorted(alertReceivers).map(\.wire)
     message.certificates = sorted(certificates).map(\.wire)
     message.acmeAccounts = sorted(acmeAccounts).map(\.wire)
+    message.contexts = sorted(contexts).map(\.wire)
+    message.auditRecords = (Array(auditAges.ordered) + refusalAges.ordered).compactMap { auditRecords[$0]?.wire }
     message.images = sorted(images).map(\.wire)
     message.stacks = sorted(stacks).map(\.wire)
     message.stackDeploys = sorted(stackDeploys).map(\.wire)
@@ -69,6 +71,8 @@ extension StoreView {
       for wire in message.alertReceivers { set(try AlertReceiver(wire: wire)) }
       for wire in message.certificates { set(try IngressCertificate(wire: wire)) }
       for wire in message.acmeAccounts { set(ACMEAccount(wire: wire)) }
+      for wire in message.contexts { set(try IssuedContext(wire: wire)) }
+      for wire in message.auditRecords { set(try AuditRecord(wire: wire)) }
       for wire in message.images { set(ImageRecord(wire: wire)) }
       for wire in message.stacks { set(try ClusterStack(wire: wire)) }
       for wire in message.stackDeploys { set(try StackDeploy(wire: wire)) }

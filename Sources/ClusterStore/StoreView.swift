@@ -22,6 +22,8 @@ package struct StoreView: Sendable, Equatable {
   package internal(set) var alertReceivers = StoreTable<AlertReceiver>()
   package internal(set) var certificates = StoreTable<IngressCertificate>()
   package internal(set) var acmeAccounts = StoreTable<ACMEAccount>()
+  package internal(set) var contexts = StoreTable<IssuedContext>()
+  package internal(set) var auditRecords = StoreTable<AuditRecord>()
   package internal(set) var images = StoreTable<ImageRecord>()
   package internal(set) var stacks = StoreTable<ClusterStack>()
   package internal(set) var stackDeploys = StoreTable<StackDeploy>()
@@ -31,6 +33,8 @@ package struct StoreView: Sendable, Equatable {
   var tasksByService = StoreIndex<ServiceID, TaskID>()
   var tasksByNode = StoreIndex<NodeID, TaskID>()
   var requestAges = StoreAges<Identifier<RequestRecord>>()
+  var auditAges = StoreAges<AuditRecord.ID>()
+  var refusalAges = StoreAges<AuditRecord.ID>()
   /// Fields of the snapshot that a newer version wrote and this one does not know; they go into the next snapshot.
   var unknown = UnknownFields()
 

@@ -11,6 +11,8 @@ package struct StackDeploy: Hashable, Sendable, Identifiable {
   package var restores: UInt64?
   /// It was read from labels, not deployed.
   package var isAdopted = false
+  /// As `AuditRecord.caller`; empty if it is not known.
+  package var caller = ""
   /// What differs from the deploy before.
   package var changes: [ObjectName] = []
   /// By service name.

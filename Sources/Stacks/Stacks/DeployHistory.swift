@@ -21,6 +21,7 @@ package enum DeployHistory {
     }
     var deploy = snapshot(of: services, as: (last?.number ?? 0) + 1, of: stack, in: view)
     deploy.restores = restores
+    deploy.caller = transaction.caller
     deploy.changes = deploy.differences(from: last ?? StackDeploy(stack: name, number: 0))
     let isUncompared = deploy.services.isEmpty && services.contains { $0 != transaction.base.service($0.id) }
     if !services.isEmpty, !deploy.changes.isEmpty || isUncompared {

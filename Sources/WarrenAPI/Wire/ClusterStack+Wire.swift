@@ -43,6 +43,7 @@ extension StackDeploy {
     previous = wire.previous == 0 ? nil : wire.previous
     restores = wire.restores == 0 ? nil : wire.restores
     isAdopted = wire.adopted
+    caller = wire.caller
     changes = try wire.changes.map(ObjectName.init(wire:))
     images = wire.images
     services = try wire.services.map(ServiceSpec.init(wire:))
@@ -60,6 +61,7 @@ extension StackDeploy {
       $0.previous = previous ?? 0
       $0.restores = restores ?? 0
       $0.adopted = isAdopted
+      $0.caller = caller
       $0.changes = changes.map(\.wire)
       $0.images = images
       $0.services = services.map(\.wire)

@@ -333,6 +333,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
   case alert // = 18
   case certificate // = 25
   case acmeAccount // = 26
+  case context // = 27
+  case auditRecord // = 28
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -364,6 +366,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case 24: self = .standbyGroup
     case 25: self = .certificate
     case 26: self = .acmeAccount
+    case 27: self = .context
+    case 28: self = .auditRecord
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -393,6 +397,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     case .standbyGroup: return 24
     case .certificate: return 25
     case .acmeAccount: return 26
+    case .context: return 27
+    case .auditRecord: return 28
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -422,6 +428,8 @@ package nonisolated enum Warren_V1_ObjectKind: SwiftProtobuf.Enum, Swift.CaseIte
     .alert,
     .certificate,
     .acmeAccount,
+    .context,
+    .auditRecord,
   ]
 
 }
@@ -598,7 +606,7 @@ nonisolated extension Warren_V1_Severity: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_ObjectKind: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0\u{2}\u{2}OBJECT_KIND_STANDBY_GROUP\0\u{1}OBJECT_KIND_CERTIFICATE\0\u{1}OBJECT_KIND_ACME_ACCOUNT\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OBJECT_KIND_UNSPECIFIED\0\u{1}OBJECT_KIND_CLUSTER\0\u{1}OBJECT_KIND_NODE\0\u{1}OBJECT_KIND_SERVICE\0\u{1}OBJECT_KIND_TASK\0\u{1}OBJECT_KIND_TOKEN\0\u{1}OBJECT_KIND_SECRET\0\u{1}OBJECT_KIND_VOLUME\0\u{1}OBJECT_KIND_REQUEST\0\u{1}OBJECT_KIND_SECRET_VALUE\0\u{1}OBJECT_KIND_CONFIG\0\u{1}OBJECT_KIND_REGISTRY\0\u{1}OBJECT_KIND_NETWORK\0\u{1}OBJECT_KIND_STACK\0\u{1}OBJECT_KIND_STACK_DEPLOY\0\u{1}OBJECT_KIND_OPERATION\0\u{2}\u{2}OBJECT_KIND_IMAGE\0\u{1}OBJECT_KIND_ALERT\0\u{2}\u{3}OBJECT_KIND_BACKUP_DESTINATION\0\u{1}OBJECT_KIND_BACKUP_RECORD\0\u{2}\u{2}OBJECT_KIND_STANDBY_GROUP\0\u{1}OBJECT_KIND_CERTIFICATE\0\u{1}OBJECT_KIND_ACME_ACCOUNT\0\u{1}OBJECT_KIND_CONTEXT\0\u{1}OBJECT_KIND_AUDIT_RECORD\0")
 }
 
 nonisolated extension Warren_V1_Meta: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

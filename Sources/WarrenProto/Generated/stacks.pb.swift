@@ -282,6 +282,12 @@ package nonisolated struct Warren_V1_StackDeploy: @unchecked Sendable {
     set {_uniqueStorage()._failed = newValue}
   }
 
+  /// as in AuditRecord
+  package var caller: String {
+    get {_storage._caller}
+    set {_uniqueStorage()._caller = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1214,7 +1220,7 @@ nonisolated extension Warren_V1_GetStackFilesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StackDeploy"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stack\0\u{1}number\0\u{1}meta\0\u{1}previous\0\u{1}restores\0\u{1}adopted\0\u{1}changes\0\u{1}images\0\u{1}services\0\u{1}networks\0\u{1}secrets\0\u{1}volumes\0\u{1}failed\0\u{1}caller\0")
 
   fileprivate class _StorageClass {
     var _stack: String = String()
@@ -1230,6 +1236,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
     var _secrets: [Warren_V1_Secret] = []
     var _volumes: [String] = []
     var _failed: Bool = false
+    var _caller: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1253,6 +1260,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       _secrets = source._secrets
       _volumes = source._volumes
       _failed = source._failed
+      _caller = source._caller
     }
   }
 
@@ -1284,6 +1292,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._secrets) }()
         case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._failed) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._caller) }()
         default: break
         }
       }
@@ -1335,6 +1344,9 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
       if _storage._failed != false {
         try visitor.visitSingularBoolField(value: _storage._failed, fieldNumber: 13)
       }
+      if !_storage._caller.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._caller, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1357,6 +1369,7 @@ nonisolated extension Warren_V1_StackDeploy: SwiftProtobuf.Message, SwiftProtobu
         if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._volumes != rhs_storage._volumes {return false}
         if _storage._failed != rhs_storage._failed {return false}
+        if _storage._caller != rhs_storage._caller {return false}
         return true
       }
       if !storagesAreEqual {return false}

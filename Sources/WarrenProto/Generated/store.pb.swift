@@ -275,6 +275,22 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     set {change = .acmeAccount(newValue)}
   }
 
+  package var context: Warren_V1_IssuedContext {
+    get {
+      if case .context(let v)? = change {return v}
+      return Warren_V1_IssuedContext()
+    }
+    set {change = .context(newValue)}
+  }
+
+  package var auditRecord: Warren_V1_AuditRecord {
+    get {
+      if case .auditRecord(let v)? = change {return v}
+      return Warren_V1_AuditRecord()
+    }
+    set {change = .auditRecord(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
@@ -301,6 +317,8 @@ package nonisolated struct Warren_V1_StoreChange: Sendable {
     case alertReceiver(Warren_V1_AlertReceiver)
     case certificate(Warren_V1_IngressCertificate)
     case acmeAccount(Warren_V1_ACMEAccount)
+    case context(Warren_V1_IssuedContext)
+    case auditRecord(Warren_V1_AuditRecord)
 
   }
 
@@ -427,6 +445,16 @@ package nonisolated struct Warren_V1_StoreSnapshot: @unchecked Sendable {
     set {_uniqueStorage()._acmeAccounts = newValue}
   }
 
+  package var contexts: [Warren_V1_IssuedContext] {
+    get {_storage._contexts}
+    set {_uniqueStorage()._contexts = newValue}
+  }
+
+  package var auditRecords: [Warren_V1_AuditRecord] {
+    get {_storage._auditRecords}
+    set {_uniqueStorage()._auditRecords = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -477,6 +505,9 @@ package nonisolated struct Warren_V1_Event: Sendable {
   package var message: String = String()
 
   package var index: UInt64 = 0
+
+  /// as in AuditRecord; empty if the cluster did it by itself
+  package var caller: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -589,7 +620,7 @@ nonisolated extension Warren_V1_StoreCommand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{4}\u{2}standby_group\0\u{1}certificate\0\u{3}acme_account\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_version\0\u{1}cluster\0\u{1}node\0\u{1}service\0\u{1}task\0\u{1}token\0\u{1}secret\0\u{1}volume\0\u{1}request\0\u{1}remove\0\u{1}check\0\u{3}secret_value\0\u{1}network\0\u{1}stack\0\u{3}stack_deploy\0\u{1}operation\0\u{1}image\0\u{3}alert_receiver\0\u{4}\u{3}backup_destination\0\u{3}backup_record\0\u{4}\u{2}standby_group\0\u{1}certificate\0\u{3}acme_account\0\u{1}context\0\u{3}audit_record\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -884,6 +915,32 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
           self.change = .acmeAccount(v)
         }
       }()
+      case 27: try {
+        var v: Warren_V1_IssuedContext?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .context(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .context(v)
+        }
+      }()
+      case 28: try {
+        var v: Warren_V1_AuditRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .auditRecord(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .auditRecord(v)
+        }
+      }()
       default: break
       }
     }
@@ -986,6 +1043,14 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
       guard case .acmeAccount(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
     }()
+    case .context?: try {
+      guard case .context(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+    }()
+    case .auditRecord?: try {
+      guard case .auditRecord(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 28)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1001,7 +1066,7 @@ nonisolated extension Warren_V1_StoreChange: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StoreSnapshot"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0\u{4}\u{2}standby_groups\0\u{1}certificates\0\u{3}acme_accounts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}index\0\u{1}cluster\0\u{1}nodes\0\u{1}services\0\u{1}tasks\0\u{1}tokens\0\u{1}secrets\0\u{1}volumes\0\u{1}requests\0\u{3}secret_values\0\u{1}networks\0\u{1}stacks\0\u{3}stack_deploys\0\u{1}operations\0\u{2}\u{2}images\0\u{3}alert_receivers\0\u{4}\u{3}backup_destinations\0\u{3}backup_records\0\u{4}\u{2}standby_groups\0\u{1}certificates\0\u{3}acme_accounts\0\u{1}contexts\0\u{3}audit_records\0")
 
   fileprivate class _StorageClass {
     var _format: UInt32 = 0
@@ -1026,6 +1091,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
     var _alertReceivers: [Warren_V1_AlertReceiver] = []
     var _certificates: [Warren_V1_IngressCertificate] = []
     var _acmeAccounts: [Warren_V1_ACMEAccount] = []
+    var _contexts: [Warren_V1_IssuedContext] = []
+    var _auditRecords: [Warren_V1_AuditRecord] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1058,6 +1125,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       _alertReceivers = source._alertReceivers
       _certificates = source._certificates
       _acmeAccounts = source._acmeAccounts
+      _contexts = source._contexts
+      _auditRecords = source._auditRecords
     }
   }
 
@@ -1098,6 +1167,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         case 24: try { try decoder.decodeRepeatedMessageField(value: &_storage._standbyGroups) }()
         case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._certificates) }()
         case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._acmeAccounts) }()
+        case 27: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
+        case 28: try { try decoder.decodeRepeatedMessageField(value: &_storage._auditRecords) }()
         default: break
         }
       }
@@ -1176,6 +1247,12 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
       if !_storage._acmeAccounts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._acmeAccounts, fieldNumber: 26)
       }
+      if !_storage._contexts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._contexts, fieldNumber: 27)
+      }
+      if !_storage._auditRecords.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._auditRecords, fieldNumber: 28)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1207,6 +1284,8 @@ nonisolated extension Warren_V1_StoreSnapshot: SwiftProtobuf.Message, SwiftProto
         if _storage._alertReceivers != rhs_storage._alertReceivers {return false}
         if _storage._certificates != rhs_storage._certificates {return false}
         if _storage._acmeAccounts != rhs_storage._acmeAccounts {return false}
+        if _storage._contexts != rhs_storage._contexts {return false}
+        if _storage._auditRecords != rhs_storage._auditRecords {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1253,7 +1332,7 @@ nonisolated extension Warren_V1_StreamEventsRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Event"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}at\0\u{1}kind\0\u{1}action\0\u{1}id\0\u{1}name\0\u{3}node_id\0\u{1}message\0\u{1}index\0\u{1}caller\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1269,6 +1348,7 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 6: try { try decoder.decodeSingularStringField(value: &self.nodeID) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.caller) }()
       default: break
       }
     }
@@ -1303,6 +1383,9 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.index != 0 {
       try visitor.visitSingularUInt64Field(value: self.index, fieldNumber: 8)
     }
+    if !self.caller.isEmpty {
+      try visitor.visitSingularStringField(value: self.caller, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1315,6 +1398,7 @@ nonisolated extension Warren_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.message != rhs.message {return false}
     if lhs.index != rhs.index {return false}
+    if lhs.caller != rhs.caller {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1236,6 +1236,58 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "IssueContext" metadata.
+        package enum IssueContext: Sendable {
+            /// Request type for "IssueContext".
+            package typealias Input = Warren_V1_IssueContextRequest
+            /// Response type for "IssueContext".
+            package typealias Output = Warren_V1_IssueAdminCertificateResponse
+            /// Descriptor for "IssueContext".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "IssueContext",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListContexts" metadata.
+        package enum ListContexts: Sendable {
+            /// Request type for "ListContexts".
+            package typealias Input = Warren_V1_ListContextsRequest
+            /// Response type for "ListContexts".
+            package typealias Output = Warren_V1_ListContextsResponse
+            /// Descriptor for "ListContexts".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListContexts",
+                type: .unary
+            )
+        }
+        /// Namespace for "RevokeContext" metadata.
+        package enum RevokeContext: Sendable {
+            /// Request type for "RevokeContext".
+            package typealias Input = Warren_V1_RevokeContextRequest
+            /// Response type for "RevokeContext".
+            package typealias Output = Warren_V1_RevokeContextResponse
+            /// Descriptor for "RevokeContext".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "RevokeContext",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListAudit" metadata.
+        package enum ListAudit: Sendable {
+            /// Request type for "ListAudit".
+            package typealias Input = Warren_V1_ListAuditRequest
+            /// Response type for "ListAudit".
+            package typealias Output = Warren_V1_ListAuditResponse
+            /// Descriptor for "ListAudit".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "ListAudit",
+                type: .unary
+            )
+        }
         /// Namespace for "GenerateJoinToken" metadata.
         package enum GenerateJoinToken: Sendable {
             /// Request type for "GenerateJoinToken".
@@ -1448,6 +1500,10 @@ package enum Warren_V1_WarrenAPI: Sendable {
             ExportVolume.descriptor,
             ImportVolume.descriptor,
             RenewExport.descriptor,
+            IssueContext.descriptor,
+            ListContexts.descriptor,
+            RevokeContext.descriptor,
+            ListAudit.descriptor,
             GenerateJoinToken.descriptor,
             JoinCluster.descriptor,
             RequestCertificate.descriptor,
@@ -2982,6 +3038,67 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_RenewExportRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewExportResponse>
+
+        /// Handle the "IssueContext" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Contexts and the audit log. These need feature level 11.
+        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_IssueContextRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_IssueAdminCertificateResponse` messages.
+        func issueContext(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_IssueContextRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_IssueAdminCertificateResponse>
+
+        /// Handle the "ListContexts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListContextsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListContextsResponse` messages.
+        func listContexts(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListContextsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListContextsResponse>
+
+        /// Handle the "RevokeContext" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_RevokeContextRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_RevokeContextResponse` messages.
+        func revokeContext(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_RevokeContextRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RevokeContextResponse>
+
+        /// Handle the "ListAudit" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_ListAuditRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_ListAuditResponse` messages.
+        func listAudit(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_ListAuditRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAuditResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -4625,6 +4742,67 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.ServerRequest<Warren_V1_RenewExportRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewExportResponse>
+
+        /// Handle the "IssueContext" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Contexts and the audit log. These need feature level 11.
+        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_IssueAdminCertificateResponse` message.
+        func issueContext(
+            request: GRPCCore.ServerRequest<Warren_V1_IssueContextRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse>
+
+        /// Handle the "ListContexts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListContextsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListContextsResponse` message.
+        func listContexts(
+            request: GRPCCore.ServerRequest<Warren_V1_ListContextsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListContextsResponse>
+
+        /// Handle the "RevokeContext" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RevokeContextRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_RevokeContextResponse` message.
+        func revokeContext(
+            request: GRPCCore.ServerRequest<Warren_V1_RevokeContextRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_RevokeContextResponse>
+
+        /// Handle the "ListAudit" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAuditRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_ListAuditResponse` message.
+        func listAudit(
+            request: GRPCCore.ServerRequest<Warren_V1_ListAuditRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAuditResponse>
 
         /// Handle the "GenerateJoinToken" method.
         ///
@@ -6282,6 +6460,67 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_RenewExportResponse
 
+        /// Handle the "IssueContext" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Contexts and the audit log. These need feature level 11.
+        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_IssueContextRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_IssueAdminCertificateResponse` to respond with.
+        func issueContext(
+            request: Warren_V1_IssueContextRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_IssueAdminCertificateResponse
+
+        /// Handle the "ListContexts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListContextsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListContextsResponse` to respond with.
+        func listContexts(
+            request: Warren_V1_ListContextsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListContextsResponse
+
+        /// Handle the "RevokeContext" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_RevokeContextRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_RevokeContextResponse` to respond with.
+        func revokeContext(
+            request: Warren_V1_RevokeContextRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_RevokeContextResponse
+
+        /// Handle the "ListAudit" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_ListAuditRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_ListAuditResponse` to respond with.
+        func listAudit(
+            request: Warren_V1_ListAuditRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_ListAuditResponse
+
         /// Handle the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -7448,6 +7687,50 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.IssueContext.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_IssueContextRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_IssueAdminCertificateResponse>(),
+            handler: { request, context in
+                try await self.issueContext(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListContexts.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListContextsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListContextsResponse>(),
+            handler: { request, context in
+                try await self.listContexts(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.RevokeContext.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RevokeContextRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RevokeContextResponse>(),
+            handler: { request, context in
+                try await self.revokeContext(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.ListAudit.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListAuditRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListAuditResponse>(),
+            handler: { request, context in
+                try await self.listAudit(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.GenerateJoinToken.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_GenerateJoinTokenRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_GenerateJoinTokenResponse>(),
@@ -8547,6 +8830,50 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RenewExportResponse> {
         let response = try await self.renewExport(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func issueContext(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_IssueContextRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_IssueAdminCertificateResponse> {
+        let response = try await self.issueContext(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listContexts(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListContextsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListContextsResponse> {
+        let response = try await self.listContexts(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func revokeContext(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_RevokeContextRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_RevokeContextResponse> {
+        let response = try await self.revokeContext(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listAudit(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_ListAuditRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_ListAuditResponse> {
+        let response = try await self.listAudit(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -9918,6 +10245,58 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Warren_V1_RenewExportResponse> {
         return GRPCCore.ServerResponse<Warren_V1_RenewExportResponse>(
             message: try await self.renewExport(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func issueContext(
+        request: GRPCCore.ServerRequest<Warren_V1_IssueContextRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_IssueAdminCertificateResponse>(
+            message: try await self.issueContext(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listContexts(
+        request: GRPCCore.ServerRequest<Warren_V1_ListContextsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListContextsResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListContextsResponse>(
+            message: try await self.listContexts(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func revokeContext(
+        request: GRPCCore.ServerRequest<Warren_V1_RevokeContextRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_RevokeContextResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_RevokeContextResponse>(
+            message: try await self.revokeContext(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func listAudit(
+        request: GRPCCore.ServerRequest<Warren_V1_ListAuditRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_ListAuditResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_ListAuditResponse>(
+            message: try await self.listAudit(
                 request: request.message,
                 context: context
             ),
@@ -12023,6 +12402,87 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RenewExportResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RenewExportResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "IssueContext" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Contexts and the audit log. These need feature level 11.
+        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_IssueContextRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_IssueAdminCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func issueContext<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_IssueContextRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_IssueContextRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_IssueAdminCertificateResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListContexts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListContextsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListContextsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListContextsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listContexts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListContextsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListContextsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListContextsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListContextsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RevokeContext" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RevokeContextRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RevokeContextRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RevokeContextResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func revokeContext<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RevokeContextRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RevokeContextRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RevokeContextResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RevokeContextResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListAudit" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAuditRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListAuditRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListAuditResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listAudit<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListAuditRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListAuditRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListAuditResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAuditResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GenerateJoinToken" method.
@@ -15179,6 +15639,131 @@ extension Warren_V1_WarrenAPI {
             )
         }
 
+        /// Call the "IssueContext" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Contexts and the audit log. These need feature level 11.
+        /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_IssueContextRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_IssueAdminCertificateResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func issueContext<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_IssueContextRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_IssueContextRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_IssueAdminCertificateResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.IssueContext.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListContexts" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListContextsRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListContextsRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListContextsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listContexts<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListContextsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListContextsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListContextsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListContextsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListContexts.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RevokeContext" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_RevokeContextRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_RevokeContextRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_RevokeContextResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func revokeContext<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_RevokeContextRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_RevokeContextRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_RevokeContextResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RevokeContextResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.RevokeContext.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListAudit" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_ListAuditRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_ListAuditRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_ListAuditResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listAudit<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_ListAuditRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_ListAuditRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_ListAuditResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAuditResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.ListAudit.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "GenerateJoinToken" method.
         ///
         /// > Source IDL Documentation:
@@ -17946,6 +18531,111 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RenewExportRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RenewExportResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "IssueContext" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Contexts and the audit log. These need feature level 11.
+    /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_IssueContextRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func issueContext<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_IssueContextRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.issueContext(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_IssueContextRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_IssueAdminCertificateResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListContexts" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListContextsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listContexts<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListContextsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListContextsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listContexts(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListContextsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListContextsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RevokeContext" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_RevokeContextRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func revokeContext<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_RevokeContextRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RevokeContextResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.revokeContext(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_RevokeContextRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_RevokeContextResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAudit" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_ListAuditRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAudit<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_ListAuditRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAuditResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listAudit(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_ListAuditRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_ListAuditResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -21049,6 +21739,127 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             metadata: metadata
         )
         return try await self.renewExport(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "IssueContext" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Contexts and the audit log. These need feature level 11.
+    /// > Not a field of IssueAdminCertificate, because an older manager would ignore the role.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func issueContext<Result>(
+        _ message: Warren_V1_IssueContextRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_IssueAdminCertificateResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_IssueContextRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.issueContext(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListContexts" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listContexts<Result>(
+        _ message: Warren_V1_ListContextsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListContextsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListContextsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listContexts(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RevokeContext" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func revokeContext<Result>(
+        _ message: Warren_V1_RevokeContextRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_RevokeContextResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_RevokeContextRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.revokeContext(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListAudit" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listAudit<Result>(
+        _ message: Warren_V1_ListAuditRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_ListAuditResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_ListAuditRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listAudit(
             request: request,
             options: options,
             onResponse: handleResponse

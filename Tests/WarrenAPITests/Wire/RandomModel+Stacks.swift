@@ -40,6 +40,7 @@ extension RandomModel {
     value.previous = pick([nil, 1, .max])
     value.restores = pick([nil, 2, .max])
     value.isAdopted = bool()
+    value.caller = text()
     value.changes = list { $0.objectName() }
     value.images = labels()
     value.services = list { $0.service().spec }

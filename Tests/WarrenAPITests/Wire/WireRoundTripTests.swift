@@ -22,6 +22,8 @@ struct WireRoundTripTests {
     WireKind({ $0.alertReceiver() }, wire: { $0.wire }, model: { try AlertReceiver(wire: $0) }),
     WireKind({ $0.ingressCertificate() }, wire: { $0.wire }, model: { try IngressCertificate(wire: $0) }),
     WireKind({ $0.acmeAccount() }, wire: { $0.wire }, model: { ACMEAccount(wire: $0) }),
+    WireKind({ $0.issuedContext() }, wire: { $0.wire }, model: { try IssuedContext(wire: $0) }),
+    WireKind({ $0.auditRecord() }, wire: { $0.wire }, model: { try AuditRecord(wire: $0) }),
     WireKind({ $0.stack() }, wire: { $0.wire }, model: { try ClusterStack(wire: $0) }),
     WireKind({ $0.stackDeploy() }, wire: { $0.wire }, model: { try StackDeploy(wire: $0) }),
     WireKind({ $0.backupDestination() }, wire: { $0.wire }, model: { BackupDestination(wire: $0) }),

@@ -1,0 +1,31 @@
+/// A context that the cluster has issued. Its id is the serial number of its certificate.
+package struct IssuedContext: Hashable, Sendable, Identifiable {
+  package enum Role: UInt8, Sendable, CaseIterable {
+    case admin = 1
+    case viewer, deployer
+  }
+
+  package let id: Identifier<IssuedContext>
+  package var meta = Meta()
+  package var name: String
+  package var role: Role
+  /// Those that a deployer may change.
+  package var stacks: [String] = []
+  /// As `AuditRecord.caller`. Empty if an earlier release issued it.
+  package var issuer = ""
+  /// The context that issued it, that one's issuer, and so on.
+  package var ancestors: [Identifier<IssuedContext>] = []
+  package var expiresAt: Timestamp
+  package var lastUsedAt: Timestamp?
+  package var revokedAt: Timestamp?
+  package var unknown = UnknownFields()
+
+  package init(serial: String, name: String, role: Role, expiresAt: Timestamp) {
+    id = Identifier(serial)
+    self.name = name
+    self.role = role
+    self.expiresAt = expiresAt
+  }
+
+  package func isValid(at now: Timestamp) -> Bool { revokedAt == nil && now < expiresAt }
+}
