@@ -152,8 +152,7 @@ let package = Package(
       "Containerd",
       [
         "ChildProcess", "CLinux", "ClusterModel", "GRPCSupport", "OCI", .asyncAlgorithms, .asyncHTTPClient, .crypto,
-        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging,
-        "Sockets", .nioCore, .nioPosix,
+        .grpc, .grpcTransport, .grpcProtobuf, .protobuf, .logging, "Sockets", .nioCore, .nioPosix,
         .nioConcurrency, .nioHTTP1, .nioSSL, .nioTLS, .systemPackage, .toml,
       ],
       small),
@@ -238,6 +237,9 @@ let package = Package(
         .nioConcurrency, .lifecycle, .protobuf,
       ]),
     library(
+      "AccessControl",
+      ["ClusterStore", "DataRules", "ManagerCore", "OCI", "WarrenAPI", .logging, .nioConcurrency, .protobuf], small),
+    library(
       "Leader",
       [
         "ClusterModel", "ClusterStore", "Conditions", "Consensus", "DataRules", "Dispatching", "Ingress", "Lego",
@@ -248,7 +250,7 @@ let package = Package(
       [
         "ClusterModel", "ClusterSecurity", "ClusterStore", "ClusterTLS", "Consensus", "GRPCSupport", "OCI",
         "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership", "Conditions", "Dispatching",
-        "Leader", "Orchestration", .asyncAlgorithms,
+        "AccessControl", "Leader", "Orchestration", .asyncAlgorithms, .nioHPACK,
         "Containerd", "Listeners", "Raft", "RaftTransport", "WarrenAPI", "WarrenProto", .nioHTTP2,
         .grpc, .grpcTransport, .lifecycle, .logging, .metrics, .nioConcurrency, .nioCore, .nioPosix, .protobuf, .x509,
       ]),
@@ -316,8 +318,7 @@ let package = Package(
       name: "warren-bench",
       dependencies: [
         "ClusterModel", "ClusterTLS", "GRPCSupport", "Raft", "RaftStorage", "RaftTransport", "TestKit", "WarrenAPI",
-        "Worker",
-        "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto",
+        "Worker", "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto",
         .argumentParser, .grpc, .grpcTransport, .lifecycle, .logging, .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix, .protobuf,
       ],
       path: "Benchmarks",
@@ -370,7 +371,7 @@ let package = Package(
         "ClusterSecurity", "ManagerCore", "DataRules", "Ingress", "Stacks", "Protection", "NodeMembership",
         "Conditions", "Dispatching", "Leader", "WarrenAPI", "TestKit", "Worker",
         "ClusterStore", "Consensus", "ManagerAPI", "WarrenProto", "warren-bench", "Lego", .x509,
-        .crypto, .grpc, .grpcTransport, .lifecycle,
+        "AccessControl", .crypto, .grpc, .grpcTransport, .lifecycle,
         .logging, .metricsTestKit, .nioConcurrency, .nioCore, .nioPosix, .nioSSL, .protobuf,
       ]),
     tests("VolumeStorageTests", ["VolumeStorage", "ClusterModel", "FileCopy"]),
@@ -386,8 +387,7 @@ let package = Package(
         "WarrenCommands", "ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", "WarrenAPI",
         "Manifests", "NodeDaemon", "Observability",
         "ClusterModel", "HostNetwork", "Raft", "RaftStorage", "ClusterSecurity", "TestKit", .coreMetrics, .logging,
-        "Ingress", "NodeMembership", "Dispatching",
-        .nioCore, .nioPosix, .nioHTTP1,
+        "Ingress", "NodeMembership", "Dispatching", .nioCore, .nioPosix, .nioHTTP1,
       ]),
     tests(
       "IntegrationTests",

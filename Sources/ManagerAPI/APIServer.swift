@@ -46,7 +46,9 @@ package struct APIServer: Service {
   private let interceptors: [any ServerInterceptor]
   private let listener: UnixListener
   private let network: Network?
+  private let node: NodeID
   private let trust: StoredTrust
+  private let audit: AuditInterceptor
   private let log: any ReplicatedLog
   private let overview: @Sendable () -> RaftOverview
   private let now: @Sendable () -> Timestamp
@@ -74,7 +76,9 @@ package struct APIServer: Service {
     self.uptime = uptime
     self.logger = logger
     self.shutdownGrace = shutdownGrace
+    node = api.identity.node
     trust = StoredTrust(api.store)
+    audit = AuditInterceptor(store: api.store, log: api.log, logger: logger)
     log = api.log
     overview = api.overview
     listener = try UnixListener(path: socketPath, group: Self.socketGroup)
@@ -85,11 +89,12 @@ package struct APIServer: Service {
     let isStopping = NIOLockedValueBox(false)
     let observer = CallObserver(logger: logger, isStopping: { isStopping.withLockedValue { $0 } })
     let servers = transports(isStopping: { isStopping.withLockedValue { $0 } }).map { transport, origin in
-      let access = AccessInterceptor(origin: origin, trust: trust, now: now, uptime: uptime) { [log] in
-        _ = try await log.readBarrier()
-      }
+      let access = AccessInterceptor(
+        origin: origin, node: node, trust: trust, audit: audit, uses: ContextUses(audit.store), now: now, uptime: uptime
+      ) { [log] in _ = try await log.readBarrier() }
       let clock = ClockInterceptor(origin: origin, overview: overview, now: now)
-      return GRPCServer(transport: transport, services: services, interceptors: [observer, clock, access] + interceptors)
+      let chain: [any ServerInterceptor] = [observer, clock, access] + interceptors + [audit]
+      return GRPCServer(transport: transport, services: services, interceptors: chain)
     }
     let address = network?.firstPort?.name ?? network?.listener.name ?? "none"
     logger.info("api.serving", metadata: ["socket": "\(listener.path)", "address": "\(address)"])
@@ -158,7 +163,10 @@ package struct APIServer: Service {
         // Only authenticated peers can fill it: `ConnectionGate` limits the bytes that others may send.
         config.http2.targetWindowSize = ManagerReach.windowSize
         config.connection.flushCoalescing = nil
-        config.channelDebuggingCallbacks.onAcceptHTTP2Stream = UnwritableFlush.install
+        config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in
+          let flush = UnwritableFlush.install(on: stream)
+          return network == nil ? flush.flatMap { SocketPeer.announce(on: stream) } : flush
+        }
         config.channelDebuggingCallbacks.onBindTCPListener = { channel in
           channel.eventLoop.makeCompletedFuture { network?.firstPort?.serve(through: channel) }
         }

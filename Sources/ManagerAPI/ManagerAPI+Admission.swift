@@ -71,26 +71,6 @@ extension ManagerAPI {
     }
   }
 
-  package func issueAdminCertificate(
-    request: Warren_V1_IssueAdminCertificateRequest, context: ServerContext
-  ) async throws -> Warren_V1_IssueAdminCertificateResponse {
-    let view = try await currentView()
-    let validity = request.hasValidity ? Duration(wire: request.validity) : AdminContext.defaultValidity
-    let issued = try await admission().admin(request: Array(request.certificateRequest), validity: validity)
-    return try .with {
-      $0.issued = try issued.wire
-      $0.addresses = view.nodes.filter { $0.isManager && !$0.apiAddress.isEmpty }.sorted(on: \.id).map(\.apiAddress)
-    }
-  }
-
-  package func revokeCertificate(
-    request: Warren_V1_RevokeCertificateRequest, context: ServerContext
-  ) async throws -> Warren_V1_RevokeCertificateResponse {
-    let end = request.hasExpiresAt ? Timestamp(wire: request.expiresAt) : nil
-    try await admission().revoke(serial: request.serial, subject: request.subject, expiresAt: end)
-    return .init()
-  }
-
   package func rotateAuthority(
     request: Warren_V1_RotateAuthorityRequest, context: ServerContext
   ) async throws -> Warren_V1_RotateAuthorityResponse {
@@ -116,7 +96,7 @@ extension ManagerAPI {
     }
   }
 
-  private func admission() throws(WarrenError) -> NodeAdmission {
+  func admission() throws(WarrenError) -> NodeAdmission {
     guard let nodes else {
       throw WarrenError(.failedPrecondition, "this manager takes in no nodes; it was started without keys; see its log")
     }
@@ -125,7 +105,7 @@ extension ManagerAPI {
 }
 
 extension NodeAdmission.Issued {
-  fileprivate var wire: Warren_V1_IssuedCertificate {
+  var wire: Warren_V1_IssuedCertificate {
     get throws {
       try .with {
         $0.chain = try chain.map { Data(try $0.der) }

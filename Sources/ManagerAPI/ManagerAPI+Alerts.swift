@@ -17,7 +17,7 @@ extension ManagerAPI {
   ) async throws -> Warren_V1_GetStatusResponse {
     var draft = StoreTransaction(base: try await currentView())
     // The caller's context has no record if an older version exported it. This one is not stored.
-    if let caller = AuthorizedCall.current?.certificate, caller.identity.role == .admin {
+    if let caller = AuthorizedCall.current?.certificate, !caller.identity.role.isNode {
       try NodeReports.record(context: caller.identity.node.rawValue, caller.certificate, in: &draft)
     }
     let view = draft.view

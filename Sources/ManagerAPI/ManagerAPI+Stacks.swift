@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterModel
 import ClusterStore
 import DataRules
@@ -72,6 +73,7 @@ extension ManagerAPI {
     let deploy = try requested.decided(in: transaction.view)
     let context = Deploy.Context(sealer: sealer, now: store.now(), survey: survey, isDryRun: true)
     let outcome = try deploy.apply(to: &transaction, context)
+    try AuthorizedCall.current?.deployer?.review(transaction)
     let placement = try deploy.previewPlacement(of: outcome, in: transaction, now: store.now())
     let findings = outcome.findings + placement.findings + yields
     let view = transaction.view

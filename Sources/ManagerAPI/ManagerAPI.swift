@@ -3,7 +3,9 @@ package import ClusterStore
 package import Conditions
 package import Consensus
 import DataRules
+import GRPCCore
 package import ManagerCore
+import NIOConcurrencyHelpers
 package import NodeMembership
 package import Protection
 import WarrenAPI
@@ -103,4 +105,15 @@ package struct ManagerAPI: Warren_V1_WarrenAPI.SimpleServiceProtocol {
 
 extension SerialIterator {
   convenience init(over source: Source) { self.init(source.makeAsyncIterator()) }
+
+  /// The rest of the elements, after one that was read ahead; nil if that was the end.
+  func resumed(with first: Source.Element?) -> RPCAsyncSequence<Source.Element, any Error> {
+    let unread = NIOLockedValueBox(first)
+    let hasEnded = first == nil
+    return RPCAsyncSequence(
+      wrapping: AsyncThrowingStream {
+        if let element = unread.withLockedValue({ $0.take() }) { return element }
+        return hasEnded ? nil : try await self.next()
+      })
+  }
 }

@@ -3,7 +3,7 @@ import ClusterSecurity
 
 /// How a manager treats one RPC before its handler runs. A test checks the table against the proto files.
 struct RPCPolicy: Sendable {
-  enum Trait: Sendable {
+  enum Trait: Hashable, Sendable {
     /// Needs worker sessions or the leader's view of its peers, so a follower forwards it. Other calls are served
     /// where they arrive: Raft carries their reads and writes to the leader.
     case forwardedToLeader
@@ -17,15 +17,38 @@ struct RPCPolicy: Sendable {
     case allowsOldAuthority
     /// Makes something with a lifetime, so it needs a correct clock.
     case issuesCredentials
+    /// Its audit record is part of its first transaction. A call that changes nothing leaves none.
+    case changes(String)
+    /// Reads data or keys, or has an effect outside the store. Its audit record is written before it starts.
+    case acts(String)
+    /// Open to viewers, who get the fields of `FieldAccess`.
+    case viewers
+    /// Open to deployers, within the limits of `Deployer`.
+    case deployers
+    /// Gives a caller what a container's programs have.
+    case entersContainers
   }
 
   let access: AccessRule
+  /// Its name in the audit log; nil for a call that is recorded only when it is refused.
+  private(set) var action: String?
   private let traits: Set<Trait>
 
   private init(_ access: AccessRule, _ traits: Trait...) {
+    var access = access
+    if traits.contains(.viewers) { access.viewer = .everything }
+    if traits.contains(.deployers) { access.deployer = .own }
     self.access = access
     self.traits = Set(traits)
+    for trait in traits {
+      switch trait {
+      case .changes(let name), .acts(let name): action = name
+      default: break
+      }
+    }
   }
+
+  var actsOutsideStore: Bool { action.map { has(.acts($0)) } ?? false }
 
   func has(_ trait: Trait) -> Bool { traits.contains(trait) }
 
@@ -40,125 +63,130 @@ struct RPCPolicy: Sendable {
     "Session": RPCPolicy(.nodes, .forwardedToLeader),
     "Operate": RPCPolicy(.nodes, .forwardedToLeader),
 
-    "ListNodes": RPCPolicy(.adminsAndManagers),
-    "GetNode": RPCPolicy(.workersOwnObjects),
+    "ListNodes": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
+    "GetNode": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
     // A node drains and removes itself when it leaves.
-    "UpdateNode": RPCPolicy(.nodesOwnObjects),
-    "RemoveNode": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
-    "ChangeNodeRole": RPCPolicy(.admins, .forwardedToLeader),
+    "UpdateNode": RPCPolicy(.nodesOwnObjects, .changes("node update")),
+    "RemoveNode": RPCPolicy(.nodesOwnObjects, .forwardedToLeader, .changes("node remove")),
+    "ChangeNodeRole": RPCPolicy(.admins, .forwardedToLeader, .changes("node role")),
 
-    "CreateService": RPCPolicy(.admins, .runsInline, .forwardedForData),
-    "UpdateService": RPCPolicy(.admins, .runsInline, .forwardedForData),
-    "DeleteService": RPCPolicy(.admins, .runsInline),
-    "ChangeRollout": RPCPolicy(.admins, .forwardedForData),
-    "ApplyServices": RPCPolicy(.admins, .forwardedForData),
-    "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader),
-    "ControlServices": RPCPolicy(.admins, .forwardedToLeader),
-    "Rebalance": RPCPolicy(.admins, .forwardedToLeader),
-    "StartRun": RPCPolicy(.admins, .forwardedToLeader),
-    "AttachRun": RPCPolicy(.admins, .forwardedToLeader),
-    "EndRun": RPCPolicy(.admins, .forwardedToLeader),
-    "GetService": RPCPolicy(.adminsAndManagers),
-    "ListServices": RPCPolicy(.adminsAndManagers),
-    "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader),
+    "CreateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .changes("service create")),
+    "UpdateService": RPCPolicy(.admins, .runsInline, .forwardedForData, .deployers, .changes("service update")),
+    "DeleteService": RPCPolicy(.admins, .runsInline, .changes("service delete")),
+    "ChangeRollout": RPCPolicy(.admins, .forwardedForData, .deployers, .changes("service rollout")),
+    "ApplyServices": RPCPolicy(.admins, .forwardedForData, .deployers, .changes("deploy")),
+    "CheckDeploy": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "ControlServices": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("service control")),
+    "Rebalance": RPCPolicy(.admins, .forwardedToLeader, .changes("node rebalance")),
+    "StartRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("run")),
+    "AttachRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("attach")),
+    "EndRun": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("task stop")),
+    "GetService": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
+    "ListServices": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
+    "ServiceLogs": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
 
-    "GetStack": RPCPolicy(.admins),
-    "GetStackFiles": RPCPolicy(.admins),
-    "RollBackStack": RPCPolicy(.admins, .forwardedToLeader),
-    "DeleteStacks": RPCPolicy(.admins),
-    "StartVolumeMove": RPCPolicy(.admins),
-    "StartDrain": RPCPolicy(.admins),
-    "StartFailover": RPCPolicy(.admins, .forwardedToLeader),
-    "VerifyVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "GetStack": RPCPolicy(.admins, .viewers, .deployers),
+    "GetStackFiles": RPCPolicy(.admins, .acts("stack export")),
+    "RollBackStack": RPCPolicy(.admins, .forwardedToLeader, .deployers, .changes("stack rollback")),
+    "DeleteStacks": RPCPolicy(.admins, .changes("stack delete")),
+    "StartVolumeMove": RPCPolicy(.admins, .changes("volume move")),
+    "StartDrain": RPCPolicy(.admins, .changes("node drain")),
+    "StartFailover": RPCPolicy(.admins, .forwardedToLeader, .changes("volume failover")),
+    "VerifyVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume verify")),
     // The leader is the manager that has to reach the repository.
-    "StartRestore": RPCPolicy(.admins, .forwardedToLeader),
-    "CancelOperation": RPCPolicy(.admins),
+    "StartRestore": RPCPolicy(.admins, .forwardedToLeader, .changes("backup restore")),
+    "CancelOperation": RPCPolicy(.admins, .changes("operation cancel")),
     // Only the leader knows how far a copy is.
-    "GetOperation": RPCPolicy(.admins, .forwardedToLeader),
-    "ListOperations": RPCPolicy(.admins, .forwardedToLeader),
+    "GetOperation": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "ListOperations": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
 
-    "ListTasks": RPCPolicy(.workersOwnObjects),
-    "GetTask": RPCPolicy(.workersOwnObjects),
-    "WatchTasks": RPCPolicy(.workersOwnObjects),
-    "Exec": RPCPolicy(.admins, .forwardedToLeader),
-    "CopyFromTask": RPCPolicy(.admins, .forwardedToLeader),
-    "CopyToTask": RPCPolicy(.admins, .forwardedToLeader),
-    "ListProcesses": RPCPolicy(.admins, .forwardedToLeader),
-    "SignalTask": RPCPolicy(.admins, .forwardedToLeader),
+    "ListTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
+    "GetTask": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
+    "WatchTasks": RPCPolicy(.workersOwnObjects, .viewers, .deployers),
+    "Exec": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("exec")),
+    "CopyFromTask": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("cp from")),
+    "CopyToTask": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("cp to")),
+    "ListProcesses": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers),
+    "SignalTask": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("kill")),
 
-    "LoadImage": RPCPolicy(.admins, .forwardedToLeader),
-    "PullImage": RPCPolicy(.admins, .forwardedToLeader),
-    "ListImages": RPCPolicy(.admins, .forwardedToLeader),
-    "PruneImages": RPCPolicy(.admins, .forwardedToLeader),
+    "LoadImage": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("image load")),
+    "PullImage": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("image pull")),
+    "ListImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "PruneImages": RPCPolicy(.admins, .forwardedToLeader, .acts("image prune")),
 
     "ShareImage": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
-    "CreateSecret": RPCPolicy(.admins),
-    "UpdateSecret": RPCPolicy(.admins),
-    "GetSecretByName": RPCPolicy(.admins),
-    "DeleteSecret": RPCPolicy(.admins),
-    "ListSecrets": RPCPolicy(.admins),
+    "CreateSecret": RPCPolicy(.admins, .changes("secret create")),
+    "UpdateSecret": RPCPolicy(.admins, .changes("secret update")),
+    "GetSecretByName": RPCPolicy(.admins, .viewers, .acts("secret inspect")),
+    "DeleteSecret": RPCPolicy(.admins, .changes("secret delete")),
+    "ListSecrets": RPCPolicy(.admins, .viewers, .deployers),
 
-    "GetStatus": RPCPolicy(.admins, .forwardedToLeader),
-    "AddCertificate": RPCPolicy(.admins),
-    "ImportCertificate": RPCPolicy(.admins),
-    "ListCertificates": RPCPolicy(.admins),
-    "RenewCertificate": RPCPolicy(.admins),
-    "DeleteCertificate": RPCPolicy(.admins),
-    "AddAlert": RPCPolicy(.admins),
-    "ListAlerts": RPCPolicy(.admins),
+    "GetStatus": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "AddCertificate": RPCPolicy(.admins, .changes("certificate add")),
+    "ImportCertificate": RPCPolicy(.admins, .changes("certificate import")),
+    "ListCertificates": RPCPolicy(.admins, .viewers),
+    "RenewCertificate": RPCPolicy(.admins, .changes("certificate renew")),
+    "DeleteCertificate": RPCPolicy(.admins, .changes("certificate delete")),
+    "AddAlert": RPCPolicy(.admins, .changes("alert add")),
+    "ListAlerts": RPCPolicy(.admins, .viewers),
     // It must take the route of real alerts.
-    "TestAlert": RPCPolicy(.admins, .forwardedToLeader),
-    "DeleteAlert": RPCPolicy(.admins),
-    "SilenceAlerts": RPCPolicy(.admins),
+    "TestAlert": RPCPolicy(.admins, .forwardedToLeader, .acts("alert test")),
+    "DeleteAlert": RPCPolicy(.admins, .changes("alert delete")),
+    "SilenceAlerts": RPCPolicy(.admins, .changes("alert silence")),
 
-    "EnableIngress": RPCPolicy(.admins, .forwardedToLeader),
-    "DisableIngress": RPCPolicy(.admins),
-    "GetIngress": RPCPolicy(.admins, .forwardedToLeader),
+    "EnableIngress": RPCPolicy(.admins, .forwardedToLeader, .changes("ingress enable")),
+    "DisableIngress": RPCPolicy(.admins, .changes("ingress disable")),
+    "GetIngress": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
 
-    "CreateNetwork": RPCPolicy(.admins),
-    "GetNetwork": RPCPolicy(.admins),
-    "DeleteNetwork": RPCPolicy(.admins),
-    "ListNetworks": RPCPolicy(.admins),
-    "ListPeers": RPCPolicy(.admins, .forwardedToLeader),
+    "CreateNetwork": RPCPolicy(.admins, .changes("network create")),
+    "GetNetwork": RPCPolicy(.admins, .viewers),
+    "DeleteNetwork": RPCPolicy(.admins, .changes("network delete")),
+    "ListNetworks": RPCPolicy(.admins, .viewers, .deployers),
+    "ListPeers": RPCPolicy(.admins, .forwardedToLeader, .viewers),
     "CheckSecondPort": RPCPolicy(.nodesOwnObjects, .forwardedToLeader),
     "ProbePorts": RPCPolicy(.adminsAndManagers),
-    "ListUsage": RPCPolicy(.admins, .forwardedToLeader),
+    "ListUsage": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
 
-    "PutBackupDestination": RPCPolicy(.admins, .forwardedToLeader),
-    "DeleteBackupDestination": RPCPolicy(.admins, .forwardedToLeader),
-    "ListBackups": RPCPolicy(.admins, .forwardedToLeader),
-    "ListBackupSnapshots": RPCPolicy(.admins, .forwardedToLeader),
-    "RunBackup": RPCPolicy(.admins, .forwardedToLeader),
-    "CheckBackups": RPCPolicy(.admins, .forwardedToLeader),
-    "RepairBackups": RPCPolicy(.admins, .forwardedToLeader),
-    "PruneBackups": RPCPolicy(.admins, .forwardedToLeader),
-    "StartDrills": RPCPolicy(.admins),
+    "PutBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup destination")),
+    "DeleteBackupDestination": RPCPolicy(.admins, .forwardedToLeader, .changes("backup delete")),
+    "ListBackups": RPCPolicy(.admins, .forwardedToLeader, .viewers),
+    "ListBackupSnapshots": RPCPolicy(.admins, .forwardedToLeader, .viewers),
+    "RunBackup": RPCPolicy(.admins, .forwardedToLeader, .acts("backup run")),
+    "CheckBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup check")),
+    "RepairBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup repair")),
+    "PruneBackups": RPCPolicy(.admins, .forwardedToLeader, .acts("backup prune")),
+    "StartDrills": RPCPolicy(.admins, .changes("backup drill")),
 
-    "CreateVolume": RPCPolicy(.admins),
-    "UpdateVolume": RPCPolicy(.admins),
-    "GetVolumeByName": RPCPolicy(.admins, .forwardedToLeader),
-    "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
-    "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader),
-    "ListVolumes": RPCPolicy(.admins, .forwardedToLeader),
-    "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader),
-    "SyncFiles": RPCPolicy(.admins, .forwardedToLeader),
-    "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader),
-    "MoveVolume": RPCPolicy(.admins, .forwardedToLeader),
-    "ExportVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "CreateVolume": RPCPolicy(.admins, .deployers, .changes("volume create")),
+    "UpdateVolume": RPCPolicy(.admins, .changes("volume update")),
+    "GetVolumeByName": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "DeleteVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume delete")),
+    "UndeleteVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume undelete")),
+    "ListVolumes": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
+    "ReleaseVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume release")),
+    "SyncFiles": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("volume sync")),
+    "AdoptVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume adopt")),
+    "MoveVolume": RPCPolicy(.admins, .forwardedToLeader, .changes("volume move")),
+    "ExportVolume": RPCPolicy(.admins, .forwardedToLeader, .acts("volume export")),
     "RenewExport": RPCPolicy(.admins, .forwardedToLeader),
-    "ImportVolume": RPCPolicy(.admins, .forwardedToLeader),
+    "ImportVolume": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("volume import")),
 
-    "JoinCluster": RPCPolicy(AccessRule(allowsUnauthenticated: true)),
+    "IssueContext": RPCPolicy(.admins, .issuesCredentials, .changes("context export")),
+    "ListContexts": RPCPolicy(.admins),
+    "RevokeContext": RPCPolicy(.admins, .changes("access revoke")),
+    "ListAudit": RPCPolicy(.admins, .viewers, .deployers),
+
+    "JoinCluster": RPCPolicy(AccessRule(allowsUnauthenticated: true), .changes("node join")),
     "RequestCertificate": RPCPolicy(AccessRule(manager: .own, worker: .own, allowsExpired: true), .allowsChangedRole),
-    "GenerateJoinToken": RPCPolicy(.admins, .issuesCredentials),
-    "IssueAdminCertificate": RPCPolicy(.admins, .issuesCredentials),
-    "RevokeCertificate": RPCPolicy(.admins),
+    "GenerateJoinToken": RPCPolicy(.admins, .issuesCredentials, .changes("cluster join-token")),
+    "IssueAdminCertificate": RPCPolicy(.admins, .issuesCredentials, .changes("context export")),
+    "RevokeCertificate": RPCPolicy(.admins, .changes("access revoke")),
     // The administrator who began a rotation may watch it.
-    "RotateAuthority": RPCPolicy(.admins, .issuesCredentials, .allowsOldAuthority),
-    "BackupCluster": RPCPolicy(.admins),
+    "RotateAuthority": RPCPolicy(.admins, .issuesCredentials, .allowsOldAuthority, .changes("cluster rotate-ca")),
+    "BackupCluster": RPCPolicy(.admins, .acts("cluster backup")),
     // Also how a worker learns of the other managers.
-    "GetClusterInfo": RPCPolicy(.allRoles, .forwardedToLeader),
-    "StreamEvents": RPCPolicy(.adminsAndManagers),
+    "GetClusterInfo": RPCPolicy(.allRoles, .forwardedToLeader, .viewers, .deployers),
+    "StreamEvents": RPCPolicy(.adminsAndManagers, .viewers, .deployers),
   ]
 }
 

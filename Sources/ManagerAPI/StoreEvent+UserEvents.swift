@@ -7,7 +7,9 @@ import WarrenProto
 extension StoreEvent {
   /// What people are told of these changes.
   var userEvents: [Warren_V1_Event] {
-    changes.flatMap { change -> [Warren_V1_Event] in
+    var caller = ""
+    for case .auditRecord(nil, let record?) in changes { caller = record.caller }
+    return changes.flatMap { change -> [Warren_V1_Event] in
       switch change {
       case .service(let old, let new): Self.events(of: old, new)
       case .task(let old, let new): Self.warnings(of: old, new) + Self.events(of: old, new)
@@ -26,6 +28,7 @@ extension StoreEvent {
       var event = event
       event.at = at.wire
       event.index = index
+      if event.caller.isEmpty { event.caller = caller }
       return event
     }
   }
@@ -143,9 +146,12 @@ extension StoreView {
       events.append((node.meta.createdAt, .make(node, "joined")))
       events.append((node.meta.updatedAt, .make(node, node.stateAction, message: node.message, index: node.meta.version)))
     }
+    // A record has the time of the transaction that it was part of.
+    let callers = Dictionary(auditRecords.map { ($0.meta.createdAt, $0.caller) }) { $1 }
     return events.sorted { ($0.at, $0.event.id) < ($1.at, $1.event.id) }.map { entry in
       var event = entry.event
       event.at = entry.at.wire
+      if event.caller.isEmpty { event.caller = callers[entry.at] ?? "" }
       return event
     }
   }
@@ -182,7 +188,9 @@ extension Warren_V1_Event {
   fileprivate static func make(_ deploy: StackDeploy) -> Self {
     let action = deploy.isAdopted ? "adopted" : deploy.restores == nil ? "deployed" : "rolled-back"
     let message = "deploy \(deploy.number)" + (deploy.restores.map { ", as deploy \($0)" } ?? "")
-    return make(.stack, action, id: deploy.stack, message: message)
+    var event = make(.stack, action, id: deploy.stack, message: message)
+    event.caller = deploy.caller
+    return event
   }
 
   fileprivate static func make(_ operation: ClusterOperation) -> Self {

@@ -25,7 +25,7 @@ extension CertificateAuthority {
     }
     var names = [GeneralName.uniformResourceIdentifier(identity.uri)]
     var usages = [ExtendedKeyUsage.Usage.clientAuth]
-    if identity.role != .admin {
+    if identity.role.isNode {
       names += identity.serverNames.map { .dnsName($0) }
       usages.append(.serverAuth)
     }

@@ -5,11 +5,13 @@ package struct AccessRule: Sendable, Equatable {
   /// The objects that a role may reach.
   package enum Scope: Sendable, Equatable {
     case everything
-    /// Only the calling node, its tasks and what those need. The handler enforces this.
+    /// Only the calling node, its tasks and what those need, which the handler enforces; or a deployer's stacks.
     case own
   }
 
   package var admin: Scope?
+  package var viewer: Scope?
+  package var deployer: Scope?
   package var manager: Scope?
   package var worker: Scope?
   /// Open to callers without a certificate; the handler checks their token.
@@ -31,6 +33,8 @@ package struct AccessRule: Sendable, Equatable {
   package func scope(for role: NodeIdentity.Role) -> Scope? {
     switch role {
     case .admin: admin
+    case .viewer: viewer
+    case .deployer: deployer
     case .manager: manager
     case .worker: worker
     }
@@ -50,7 +54,8 @@ package struct AccessRule: Sendable, Equatable {
         "\(method) needs \(roles); \(caller.words); join the cluster, or import a context: warren context import")
     }
     if let scope = scope(for: role) { return scope }
-    let remedy = admin != nil ? "call as root on a manager, or with an exported context" : "only nodes themselves call this"
+    let wayIn = role.isNode ? "call as root on a manager, or with an exported context" : "ask an administrator"
+    let remedy = admin != nil ? wayIn : "only nodes themselves call this"
     throw WarrenError(.permissionDenied, "\(method) needs \(roles); \(caller.words); \(remedy)")
   }
 

@@ -6,7 +6,7 @@ import X509
 
 /// Everything a person needs to reach a cluster from elsewhere, in one file: where its managers are, whom to believe, and a certificate.
 ///
-/// The file is JSON with PEM in it. Who has it is an administrator of the cluster, until it runs out or is revoked by its serial number.
+/// The file is JSON with PEM in it. Whoever has it has its role, until it expires or is revoked.
 package struct AdminContext: Sendable, CustomStringConvertible {
   package static let defaultValidity = Duration.seconds(90 * 86_400)
   package static let longestValidity = Duration.seconds(10 * 365 * 86_400)
@@ -20,6 +20,11 @@ package struct AdminContext: Sendable, CustomStringConvertible {
   package var name: String { credentials.identity.node.rawValue }
   package var serial: String { credentials.certificate.serialText }
   package var expiresAt: Timestamp { credentials.certificate.expiresAt }
+
+  /// In its last two weeks, or in the last quarter of a shorter life.
+  package func expiresSoon(now: Timestamp) -> Bool {
+    expiresAt - now < min(.seconds(14 * 86_400), credentials.certificate.validity / 4)
+  }
 
   /// What makes it count no more: to be put into the cluster (`Cluster.revoking`).
   package var revocation: RevokedCertificate { RevokedCertificate(serial: serial, subject: "\(credentials.identity)", expiresAt: expiresAt) }
@@ -85,7 +90,7 @@ extension AdminContext {
     do {
       let verifier = CertificateVerifier(cluster: context.cluster, roots: context.credentials.trust.roots)
       let verified = try await verifier.verify(try context.credentials.chain.map { try $0.der }, as: .client, now: now)
-      guard verified.identity.role == .admin else {
+      if verified.identity.role.isNode {
         throw WarrenError(.invalidArgument, "the context's certificate is that of \(verified.identity), not of an administrator; \(remedy)")
       }
     } catch let refusal as CertificateRefusal { throw refusal.error } catch let error as WarrenError { throw error } catch {

@@ -8,9 +8,23 @@ package struct NodeIdentity: Hashable, Sendable, CustomStringConvertible {
   package enum Role: String, Sendable, CaseIterable {
     /// A person, or a person's tool. Not a node: `node` is the name of the context.
     case admin
+    /// Contexts with fewer rights. A version that does not know them refuses their certificates.
+    case viewer, deployer
     /// Runs the cluster; runs containers too if it wants to.
     case manager
     case worker
+
+    package init(_ role: IssuedContext.Role) {
+      self =
+        switch role {
+        case .admin: .admin
+        case .viewer: .viewer
+        case .deployer: .deployer
+        }
+    }
+
+    package var isNode: Bool { self == .manager || self == .worker }
+    package var isLimitedContext: Bool { self == .viewer || self == .deployer }
   }
 
   package let cluster: ClusterID

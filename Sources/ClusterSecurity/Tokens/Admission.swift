@@ -54,7 +54,7 @@ package struct Admission: Sendable {
   ///
   /// The new certificate is for the same node, in the role that it has in the store now.
   package func renew(_ peer: VerifiedCertificate, request der: [UInt8], stored: ClusterNode?, standing: Standing) throws(WarrenError) -> Grant {
-    guard peer.identity.role != .admin else {
+    guard peer.identity.role.isNode else {
       throw WarrenError(
         .permissionDenied,
         "the certificate of \(peer.identity) is not renewed; only nodes' are; export a new context on a manager: warren context export")

@@ -38,7 +38,7 @@ package struct Standing: Sendable {
   /// - Throws: why the holder is nobody here though the certificate is valid.
   package func check(_ peer: VerifiedCertificate, mayChangeRole: Bool = false) throws(CertificateRefusal) {
     if revoked.contains(peer.serial) { throw .revoked(peer.identity, serial: peer.serial) }
-    if peer.identity.role == .admin { return }
+    guard peer.identity.role.isNode else { return }
     let node = node(peer.identity.node)
     let isItsKey = node?.keys.contains(peer.keyFingerprint) == true
     // What was removed may be what an attempt to join left, with this machine's key under another name.

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterSecurity
+import ClusterStore
 import ClusterTLS
 import GRPCCore
 import GRPCNIOTransportHTTP2Posix
@@ -16,7 +17,10 @@ struct AccessInterceptor: ServerInterceptor {
   }
 
   let origin: Origin
+  let node: NodeID
   let trust: StoredTrust
+  let audit: AuditInterceptor
+  let uses: ContextUses
   let now: @Sendable () -> Timestamp
   /// For how long who failed has to wait: `now` may be set back.
   let uptime: @Sendable () -> ContinuousClock.Instant
@@ -31,7 +35,7 @@ struct AccessInterceptor: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     let source = Self.source(context)
     func serve(_ peer: VerifiedCertificate?, at gate: ConnectionGate?) async throws -> StreamingServerResponse<Output> {
-      var call = try await authorize(peer, request.metadata, context.descriptor.method, source)
+      var call = try await authorize(peer, request, context.descriptor.method, source)
       call.traffic = gate?.traffic(remote: context.remotePeer, local: context.localPeer)
       return try await AuthorizedCall.$current.serve(with: call) { try await next(request, context) }
     }
@@ -54,9 +58,10 @@ struct AccessInterceptor: ServerInterceptor {
     }
   }
 
-  private func authorize(
-    _ peer: VerifiedCertificate?, _ metadata: Metadata, _ method: String, _ source: String
+  private func authorize<Input: Sendable>(
+    _ peer: VerifiedCertificate?, _ request: StreamingServerRequest<Input>, _ method: String, _ source: String
   ) async throws -> AuthorizedCall {
+    let metadata = request.metadata
     let policy = try RPCPolicy.of(method)
     let forwarded = metadata[stringValues: Caller.forwardedKey].map { String($0) }
     let caller: Caller
@@ -71,11 +76,47 @@ struct AccessInterceptor: ServerInterceptor {
     }
     // Whoever has a copy of the authority's key can make himself an administrator, and would have a certificate of the next one, or a token, before
     // this one is replaced. Who began the replacement may watch it.
-    if let certificate, certificate.identity.role == .admin, !policy.has(.allowsOldAuthority), trust.isOutdated(certificate) {
+    if let certificate, !certificate.identity.role.isNode, !policy.has(.allowsOldAuthority),
+      trust.isOutdated(certificate)
+    {
       throw CertificateRefusal.outdated(certificate.identity).error
     }
-    let scope = try policy.access.check(method, by: caller, now: now())
-    return AuthorizedCall(method: method, caller: caller, scope: scope, certificate: certificate, source: source)
+    var call = AuthorizedCall(method: method, caller: caller, scope: .own, certificate: certificate, source: source)
+    try await identify(&call, metadata)
+    do { call.scope = try policy.access.check(method, by: caller, now: now()) } catch {
+      if error.code == .permissionDenied { try await audit.record(error, of: call, request) }
+      throw error
+    }
+    return call
+  }
+
+  /// Gives the call its caller's name, and the serial and the limits of its context.
+  private func identify(_ call: inout AuthorizedCall, _ metadata: Metadata) async throws {
+    switch call.caller {
+    case .stranger: call.name = { [source = call.source] in source }
+    case .local: call.name = { [node, peer = SocketPeer(metadata)] in "\(peer?.user ?? "unknown")@\(node)" }
+    case .peer(let peer):
+      call.name = { peer.identity.auditName }
+      if peer.identity.role.isNode { return }
+      call.serial = peer.serial
+      if peer.expiredAt == nil, !trust.isOutdated(peer) { uses.note(peer) }
+    case .forwarded(let identity, _):
+      let name = metadata[stringValues: AuthorizedCall.forwardedNameKey].first { _ in true }.map { String($0) }
+      call.name = { name ?? identity.auditName }
+      call.serial = metadata[stringValues: AuthorizedCall.forwardedSerialKey].first { _ in true }.map { String($0) }
+    }
+    guard let identity = call.caller.identity, identity.role.isLimitedContext else { return }
+    let id = IssuedContext.ID(call.serial ?? "")
+    if audit.store.view.contexts[id] == nil { try await refresh() }
+    guard let context = audit.store.view.contexts[id], context.revokedAt == nil,
+      NodeIdentity.Role(context.role) == identity.role
+    else {
+      throw WarrenError(
+        .unauthenticated,
+        "the cluster has no valid record of \(identity); it was revoked, or is newer than a restored backup; "
+          + "ask an administrator for another context")
+    }
+    call.context = context
   }
 
   private func checkStanding(_ peer: VerifiedCertificate, mayChangeRole: Bool) async throws {
@@ -115,4 +156,8 @@ struct AccessInterceptor: ServerInterceptor {
     let peer = context.remotePeer
     return peer.lastIndex(of: ":").map { String(peer[..<$0]) } ?? peer
   }
+}
+
+extension NodeIdentity {
+  fileprivate var auditName: String { role.isNode ? "node/\(node)" : node.rawValue }
 }

@@ -1,3 +1,4 @@
+import AccessControl
 package import ClusterModel
 package import ClusterSecurity
 package import GRPCCore
@@ -10,7 +11,7 @@ package struct AuthorizedCall: Sendable {
 
   package let method: String
   package let caller: Caller
-  package let scope: AccessRule.Scope
+  package internal(set) var scope: AccessRule.Scope
   /// The caller's own, also of one whose call another manager passed on. Nil for root and strangers, and for calls that were passed on in
   /// which it is of no use.
   package let certificate: VerifiedCertificate?
@@ -18,6 +19,16 @@ package struct AuthorizedCall: Sendable {
   package let source: String
   /// Of the connection that the call came over, if that has a certificate.
   package var traffic: ConnectionTraffic?
+  /// Of the caller's context, if it has one.
+  var serial: String?
+  /// The record of a viewer's or a deployer's context.
+  var context: IssuedContext?
+  /// Finds out `callerName`, which for a socket reads files. Most calls do not need it.
+  var name: @Sendable () -> String = { "" }
+
+  /// As `AuditRecord.caller`.
+  var callerName: String { name() }
+  var deployer: Deployer? { context.flatMap { $0.role == .deployer ? Deployer($0) : nil } }
 
   /// For handlers: nil when the caller may have everything, else the node whose own the caller may have.
   /// - Throws: for a call that nobody checked.
@@ -25,7 +36,7 @@ package struct AuthorizedCall: Sendable {
     guard let call = current else {
       throw WarrenError(.permissionDenied, "nobody checked whose call this is; this is a fault of warren; report it")
     }
-    if call.scope == .everything { return nil }
+    if call.scope == .everything || call.context != nil { return nil }
     guard let identity = call.caller.identity else {
       throw WarrenError(.permissionDenied, "\(call.method) is for nodes; the caller is none; this is a fault of warren; report it")
     }
@@ -35,7 +46,7 @@ package struct AuthorizedCall: Sendable {
   /// The node whose worker calls.
   /// - Throws: `permissionDenied` when nobody checked whose call it is, or the caller is no node.
   package static func callingNode() throws(WarrenError) -> NodeID {
-    if let identity = current?.caller.identity, identity.role != .admin { return identity.node }
+    if let identity = current?.caller.identity, identity.role.isNode { return identity.node }
     throw WarrenError(.permissionDenied, "a session is for nodes, and the caller is none; start a worker on the machine: warren worker start")
   }
 }
@@ -47,6 +58,8 @@ extension AuthorizedCall {
   package func forwarding(by manager: NodeIdentity) throws -> Metadata {
     var metadata = Metadata()
     metadata.addString(try caller.forwardedValue(by: manager), forKey: Caller.forwardedKey)
+    if caller.role?.isNode != true { metadata.addString(callerName, forKey: Self.forwardedNameKey) }
+    if let serial { metadata.addString(serial, forKey: Self.forwardedSerialKey) }
     // The leader looks at the certificate itself where it is the certificate that counts.
     if try RPCPolicy.of(method).access.allowsExpired, let certificate {
       for part in certificate.chain { metadata.addBinary(try part.der, forKey: Self.forwardedCertificateKey) }
@@ -55,4 +68,6 @@ extension AuthorizedCall {
   }
 
   static let forwardedCertificateKey = "warren-forwarded-certificate-bin"
+  static let forwardedNameKey = "warren-forwarded-name"
+  static let forwardedSerialKey = "warren-forwarded-serial"
 }

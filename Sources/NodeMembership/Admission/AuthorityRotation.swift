@@ -58,6 +58,7 @@ extension NodeAdmission {
       cluster.authority = try authority.rotated(now: now()).record(sealedWith: keys.shared(in: transaction.view))
       // The rotation makes them all invalid.
       cluster.contexts = []
+      for context in transaction.view.contexts { try transaction.remove(context) }
       try transaction.put(cluster)
     }
   }

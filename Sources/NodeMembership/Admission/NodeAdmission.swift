@@ -122,17 +122,17 @@ package struct NodeAdmission: Sendable {
   }
 
   /// A person's certificate, for a context.
-  package func admin(request der: [UInt8], validity: Duration) async throws -> Issued {
+  package func context(
+    request der: [UInt8], role: IssuedContext.Role, validity: Duration
+  ) throws -> (name: String, issued: Issued) {
     let request = try CertificateRequest(der: der)
     let authority = try Self.authority(in: store.view, try sealingKeys())
     guard validity >= .seconds(60), validity <= AdminContext.longestValidity else {
       throw WarrenError(.invalidArgument, "a context cannot be valid so long or so short; it is from a minute to ten years; leave it out for 90 days")
     }
-    let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .admin)
+    let identity = try NodeIdentity(cluster: authority.cluster, node: request.node, role: .init(role))
     let chain = try authority.issue(identity, for: request.publicKey, now: now(), validity: validity)
-    // The record is only for a warning. An administrator needs a context most when the store cannot be written.
-    try? await store.update { try NodeReports.record(context: request.node.rawValue, chain[0], in: &$0) }
-    return Issued(chain: chain, trust: authority.trust)
+    return (request.node.rawValue, Issued(chain: chain, trust: authority.trust))
   }
 
   /// Makes a certificate count no more.
@@ -152,6 +152,9 @@ package struct NodeAdmission: Sendable {
       guard var cluster = transaction.view.cluster else { throw Self.noAuthority }
       cluster.contexts.removeAll { $0.serial == serial }
       try transaction.put(cluster.revoking(entry, now: now()))
+      guard var context = transaction.view.contexts[Identifier(serial)], context.revokedAt == nil else { return }
+      context.revokedAt = now()
+      try transaction.put(context)
     }
   }
 

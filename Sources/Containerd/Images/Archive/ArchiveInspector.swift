@@ -16,23 +16,31 @@ package struct ArchiveInspector {
   private var childCount = 0
 
   /// Inspects the archive while `load` consumes it.
+  /// - Parameter approve: is asked before `load` gets the archive's end, so a node names no image that it refuses.
   /// - Throws: the error of `load` first, so that a damaged archive is reported in the node's words.
   package static func inspect(
-    _ source: AsyncThrowingStream<[UInt8], any Error>,
+    _ source: AsyncThrowingStream<[UInt8], any Error>, approve: (@Sendable ([ImageRecord]) throws -> Void)? = nil,
     during load: (AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage]
   ) async throws -> (loaded: [NodeImage], records: [ImageRecord]) {
     let copies = AsyncChannel<[UInt8]>()
-    async let records = read(copies)
-    defer { copies.finish() }
+    let records = Task { try await read(copies) }
+    defer {
+      copies.finish()
+      records.cancel()
+    }
     let loaded = try await load(
       AsyncThrowingStream {
-        guard let chunk = try await source.first(where: { _ in true }) else { return nil }
+        guard let chunk = try await source.first(where: { _ in true }) else {
+          copies.finish()
+          try await approve?(records.value)
+          return nil
+        }
         await copies.send(chunk)
         return chunk
       })
     copies.finish()
     do {
-      let found = try await records
+      let found = try await records.value
       return (loaded, found)
     } catch let error as WarrenError {
       throw WarrenError(

@@ -1,10 +1,9 @@
-import ClusterModel
-import ClusterStore
-import ManagerCore
+package import ClusterModel
+package import ClusterStore
 
 extension StoreView {
   /// - Parameter text: an id, a name in any case, or a `container_name`.
-  func findService(_ text: String) throws(WarrenError) -> ClusterService {
+  package func findService(_ text: String) throws(WarrenError) -> ClusterService {
     if text.isEmpty { throw WarrenError(.invalidArgument, "no service is named; the name is empty; give a service's name or id") }
     if let service = service(ServiceID(text)) ?? service(named: text) { return service }
     let named = services.filter { $0.spec.containerName == text }
@@ -17,7 +16,7 @@ extension StoreView {
   }
 
   /// - Parameter text: an id, or the beginning of one that no other task's id has.
-  func findTask(_ text: String) throws(WarrenError) -> ClusterTask {
+  package func findTask(_ text: String) throws(WarrenError) -> ClusterTask {
     if text.isEmpty { throw WarrenError(.invalidArgument, "no task is named; the id is empty; give a task's id") }
     if let task = task(TaskID(text)) { return task }
     let matches = tasks.filter { $0.id.rawValue.hasPrefix(text) }.sorted(on: \.id)
@@ -30,29 +29,4 @@ extension StoreView {
     }
     return task
   }
-
-  func tally(of service: ClusterService) -> (running: Int, desired: Int) {
-    let wanted = wantedTasks(of: service)
-    let desired: Int =
-      switch service.spec.mode {
-      case _ where service.deleting || service.spec.schedule != nil: 0
-      case .replicated(let replicas): replicas
-      case .global: Set(wanted.map(\.nodeID)).count
-      }
-    // A slot counts once: on a node that drains, the former task may run beside the one that takes its place.
-    let running = wanted.filter { $0.status.isServing && $0.nodeID.flatMap(node)?.state != .down }
-    return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
-  }
-
-  /// How many of its slots have come to the revision of the last rollout, or of the service when there was none.
-  func updated(of service: ClusterService) -> Int {
-    let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }
-    return wanted.count { service.rollout == nil || $0.provenAt != nil }
-  }
-}
-
-private struct Place: Hashable {
-  var slot: Int
-  /// Of a global service's task.
-  var node: NodeID?
 }

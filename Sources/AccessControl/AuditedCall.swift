@@ -1,0 +1,130 @@
+package import ClusterModel
+package import ClusterStore
+package import Logging
+import ManagerCore
+import NIOConcurrencyHelpers
+
+/// Writes the audit record of one call: to the store once every manager can read it, and always to this manager's log.
+package final class AuditedCall: TransactionReviewer {
+  private struct State {
+    var record: AuditRecord
+    /// The record has been logged, and is in the store if that could be written.
+    var isRecorded = false
+    var reviewed: AuditRecord?
+    /// A task that the call has started may outlive it.
+    var hasEnded = false
+  }
+
+  /// A manager without a quorum must still answer.
+  private static let writeTimeout = Duration.seconds(3)
+
+  private let store: ClusterStore
+  private let logger: Logger
+  private let deployer: Deployer?
+  private let recordsChanges: Bool
+  private let state: NIOLockedValueBox<State>
+
+  package var caller: String { state.withLockedValue { $0.hasEnded ? "" : $0.record.caller } }
+
+  /// - Parameter recordsChanges: false for a call that only a deployer's limits or a refusal make of interest.
+  package init(_ record: AuditRecord, recordsChanges: Bool, deployer: Deployer?, store: ClusterStore, logger: Logger) {
+    self.store = store
+    self.logger = logger
+    self.deployer = deployer
+    self.recordsChanges = recordsChanges
+    state = NIOLockedValueBox(State(record: record))
+  }
+
+  package func review(_ transaction: inout StoreTransaction) throws {
+    let current = state.withLockedValue { $0 }
+    if current.hasEnded { return }
+    try deployer?.review(transaction)
+    guard recordsChanges, !current.isRecorded else { return }
+    var record = current.record
+    // These are named by a key or a file, which the request does not spell out.
+    if record.object.isEmpty { record.object = Self.createdObjects(in: transaction) }
+    if transaction.view.supports(.verification), transaction.view.auditRecords[record.id] == nil {
+      try transaction.put(record)
+    }
+    state.withLockedValue { $0.reviewed = record }
+  }
+
+  package func committed() {
+    guard let record = state.withLockedValue({ $0.reviewed.take() }) else { return }
+    state.withLockedValue {
+      $0.record = record
+      $0.isRecorded = true
+    }
+    log(record)
+  }
+
+  /// For a call whose effect is outside the store. The record comes first, so that a crash cannot hide the call.
+  package func begin() async { await write { $0.result = .started } }
+
+  /// Adds what only the handler learns, such as the names in an archive.
+  package func name(object: String) { state.withLockedValue { $0.record.object = object.clipped(toBytes: 200) } }
+
+  /// - Parameter error: nil if the call has succeeded.
+  package func end(_ error: (any Error)?) async {
+    let last = state.withLockedValue { state in
+      defer { state.hasEnded = true }
+      return state
+    }
+    if last.hasEnded { return }
+    let failure = error.map { $0 as? WarrenError ?? WarrenError($0 is CancellationError ? .cancelled : .internalError, "") }
+    if let failure, failure.code == .permissionDenied {
+      return await write {
+        $0.result = last.isRecorded ? .failed : .denied
+        $0.reason = String(failure.message.split(separator: "; nothing").first ?? "").clipped(toBytes: 300)
+      }
+    }
+    guard last.isRecorded, failure != nil || last.record.result == .started else { return }
+    // Another error's text may quote a value.
+    await write {
+      $0.result = failure == nil ? .ok : .failed
+      $0.reason = failure?.code.rawValue ?? ""
+    }
+  }
+
+  private func write(_ change: (inout AuditRecord) -> Void) async {
+    let record = state.withLockedValue { state in
+      change(&state.record)
+      state.isRecorded = true
+      return state.record
+    }
+    log(record)
+    guard store.view.supports(.verification) else { return }
+    // Detached, because the caller may have left, and this transaction needs no review.
+    let update = Task.detached { [store] in
+      try await withDeadline(Self.writeTimeout) {
+        try await store.update { transaction in
+          var record = record
+          record.meta = transaction.view.auditRecords[record.id]?.meta ?? Meta()
+          try transaction.put(record)
+        }
+      }
+    }
+    if case .failure(let error) = await update.result {
+      logger.warning("audit.not-stored", metadata: ["id": "\(record.id)", "reason": "\(error)"])
+    }
+  }
+
+  private func log(_ record: AuditRecord) {
+    let fields = [
+      "id": record.id.rawValue, "caller": record.caller, "serial": record.serial, "action": record.action,
+      "object": record.object, "result": "\(record.result)", "reason": record.reason,
+    ]
+    logger.notice("audit", metadata: fields.filter { !$0.value.isEmpty }.mapValues { .string($0) })
+  }
+
+  private static func createdObjects(in transaction: StoreTransaction) -> String {
+    let names: [String] = transaction.changes.compactMap { change in
+      switch change {
+      case .context(nil, let new?): "\(new.role) \(new.name)"
+      case .certificate(_, let new?): new.name
+      default: nil
+      }
+    }
+    return names.abridgedList
+  }
+}

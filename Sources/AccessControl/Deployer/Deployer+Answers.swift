@@ -1,0 +1,85 @@
+import ClusterModel
+package import ClusterStore
+import OCI
+import WarrenProto
+
+extension Deployer {
+  /// Leaves out of a list or a stream what is not of its stacks. `admit` has checked the calls that name an object.
+  /// - Returns: nil if nothing of the message is left.
+  package func narrow<Answer: Sendable>(_ answer: Answer, in view: StoreView) -> Answer? {
+    let ownership = StackOwnership(stacks: stacks, view: view)
+    // The last changes of a service arrive after it is gone.
+    func isOwn(_ service: String) -> Bool {
+      view.service(named: service).map { ownership.owns($0.spec.labels) } ?? ownership.mayCreate(service)
+    }
+    switch answer {
+    case var list as Warren_V1_ListServicesResponse:
+      list.services.removeAll { !ownership.owns($0.spec.labels) }
+      list.tallies = Dictionary(list.services.map { ($0.id, $0.tally) }) { $1 }
+      return list as? Answer
+    case var list as Warren_V1_ListTasksResponse:
+      list.tasks.removeAll { !isOwn($0.serviceName) }
+      return list as? Answer
+    case let change as Warren_V1_WatchTasksResponse:
+      return !change.hasTask || isOwn(change.task.serviceName) ? answer : nil
+    case var list as Warren_V1_ListUsageResponse:
+      list.usage.removeAll { !$0.taskID.isEmpty && !isOwn($0.service) }
+      return list as? Answer
+    case var list as Warren_V1_ListVolumesResponse:
+      list.volumes.removeAll {
+        !ownership.owns($0.labels) && !stacks.contains($0.origin.project) && !$0.services.contains(where: isOwn)
+      }
+      return list as? Answer
+    case var list as Warren_V1_ListNetworksResponse:
+      list.networks.removeAll { !ownership.owns($0.labels) }
+      return list as? Answer
+    case var list as Warren_V1_ListSecretsResponse:
+      list.secrets.removeAll { !ownership.owns($0.labels) }
+      return list as? Answer
+    case var list as Warren_V1_ListImagesResponse:
+      list.images.removeAll { image in
+        guard let name = try? ImageReference(image.reference) else { return true }
+        return !ownership.mayLoad(name) && !ownership.users(of: name).contains { ownership.owns($0.labels) }
+      }
+      return list as? Answer
+    case var list as Warren_V1_ListOperationsResponse:
+      list.operations.removeAll { $0.kind != .pruneStack || !stacks.contains($0.subject) }
+      return list as? Answer
+    case var list as Warren_V1_ListAuditResponse:
+      list.records.removeAll { $0.caller != name && ($0.stacks.isEmpty || !stacks.isSuperset(of: $0.stacks)) }
+      for (index, record) in list.records.enumerated() where record.caller != name { list.records[index].command = "" }
+      return list as? Answer
+    case let ingress as Warren_V1_GetIngressResponse:
+      return Warren_V1_GetIngressResponse.with {
+        if ingress.hasSettings { $0.settings = .init() }
+        $0.problems = ingress.hasSettings ? [] : ingress.problems
+        $0.hosts = ingress.hosts.filter { isOwn($0.service) }
+        $0.nextPageToken = ingress.nextPageToken
+      } as? Answer
+    case let status as Warren_V1_GetStatusResponse:
+      return narrow(status: status, isOwn, in: view) as? Answer
+    case let event as Warren_V1_Event:
+      let service = String(event.name.prefix { $0 != "." })
+      let isShown = event.kind == .stack ? stacks.contains(event.id) : [.service, .task].contains(event.kind) && isOwn(service)
+      return isShown || event.kind == .node ? answer : nil
+    default: return answer
+    }
+  }
+
+  private func narrow(
+    status: Warren_V1_GetStatusResponse, _ isOwn: (String) -> Bool, in view: StoreView
+  ) -> Warren_V1_GetStatusResponse {
+    .with {
+      $0.conditions = status.conditions.filter { !stacks.isDisjoint(with: $0.stacks) }.map { condition in
+        var condition = condition
+        condition.stacks.removeAll { !stacks.contains($0) }
+        condition.services.removeAll { !isOwn($0) }
+        return condition
+      }
+      $0.healthy = $0.conditions.isEmpty
+      $0.nodes = status.nodes
+      $0.services = UInt32(clamping: view.services.count { isOwn($0.spec.name) })
+      $0.gaps = status.gaps.filter { stacks.contains($0.subject) || isOwn($0.subject) }
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import ClusterModel
+import ClusterStore
+
+/// Finds a setting with which a container's programs can become root on their node.
+enum RootSetting {
+  /// Docker's defaults, and those whose effect stays inside the container.
+  private static let confinedCapabilities: Set = [
+    "CHOWN", "DAC_OVERRIDE", "FSETID", "FOWNER", "MKNOD", "NET_RAW", "SETGID", "SETUID", "SETFCAP", "SETPCAP",
+    "NET_BIND_SERVICE", "SYS_CHROOT", "KILL", "AUDIT_WRITE", "NET_ADMIN", "IPC_LOCK", "SYS_NICE", "SYS_RESOURCE",
+  ]
+  private static let confinedDevices = [
+    "/dev/dri", "/dev/snd", "/dev/video", "/dev/nvidia", "/dev/net/tun", "/dev/serial/", "/dev/ttyUSB", "/dev/ttyACM",
+  ]
+  private static let systemDirectories = [
+    "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/snap", "/sys", "/usr", "/var/run",
+    "/var/spool", "/var/lib/containerd", "/var/lib/docker", "/var/lib/dpkg", "/var/lib/warren",
+  ]
+  /// Any user of a machine may read these.
+  private static let publicPaths = ["/etc/localtime", "/etc/timezone", "/etc/ssl/certs", "/lib/modules", "/usr/share"]
+
+  /// - Returns: its Compose key; nil if the template has none.
+  static func find(in task: TaskSpec, _ view: StoreView) -> String? {
+    let options = task.container.options
+    let dataDirectories = view.nodes.map(\.description.dataDirectory).filter { !$0.isEmpty }
+    let mount = task.container.mounts.first { mount in
+      guard let path = hostPath(of: mount, in: view) else { return false }
+      if mount.readOnly, publicPaths.contains(where: path.isWithin) { return false }
+      return (systemDirectories + dataDirectories).contains(where: path.overlaps) || holdsLogin(path)
+        || mount.propagation.hasSuffix("shared")
+    }
+    let capability = task.container.capAdd.first {
+      !confinedCapabilities.contains(String($0.uppercased().trimmingPrefix("CAP_")))
+    }
+    let device = task.container.devices.first {
+      $0.contains("..") || !confinedDevices.contains(where: $0.hasPrefix)
+    }
+    let settings: [(key: String, isSet: Bool)] = [
+      ("privileged", options.isPrivileged || (options.postStart + options.preStop).contains(where: \.isPrivileged)),
+      ("pid: host", options.sharesHostPID),
+      ("ipc: host", options.sharesHostIPC),
+      ("network_mode: host", task.network == .host || view.service(named: task.networkOf)?.spec.task.network == .host),
+      ("security_opt", options.securityOptions.contains { $0.hasSuffix("=unconfined") }),
+      ("device_cgroup_rules", !options.deviceCgroupRules.isEmpty),
+      ("cap_add: \(capability ?? "")", capability != nil),
+      ("devices: \(device ?? "")", device != nil),
+      ("volumes: \(mount?.source ?? "")", mount != nil),
+    ]
+    return settings.first(where: \.isSet)?.key
+  }
+
+  private static func hostPath(of mount: Mount, in view: StoreView) -> String? {
+    if mount.kind == .bind { return mount.source.normalisedPath }
+    guard mount.kind == .volume, let options = view.volume(named: mount.source)?.options else { return nil }
+    // A block device may be the node's own disk.
+    return options.values["device"].flatMap { $0.hasPrefix("/") ? $0.normalisedPath : nil }
+  }
+
+  /// A home directory, or one of its hidden files, such as `.ssh`.
+  private static func holdsLogin(_ path: String) -> Bool {
+    let parts = path.split(separator: "/")
+    guard parts.first == "root" || parts.first == "home" else { return false }
+    return parts.dropFirst(parts.first == "root" ? 1 : 2).first?.hasPrefix(".") ?? true
+  }
+}

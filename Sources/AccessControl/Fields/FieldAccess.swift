@@ -1,0 +1,264 @@
+/// Which fields of the API's messages viewers and deployers may read and set. A field that is not listed is for
+/// administrators, and a test fails until it is listed.
+enum FieldAccess {
+  enum Level {
+    case open
+    /// `~`: it may hold a password or data, so a viewer sees only that it is set. Of a map it sees the keys.
+    case masked
+    /// `=`: a viewer sees the name of each `NAME=VALUE`.
+    case maskedValue
+    /// `-`
+    case adminOnly
+  }
+
+  /// By the names of the message and the field.
+  static let levels: [String: [String: Level]] = {
+    let marks: [Character?: Level] = ["~": .masked, "=": .maskedValue, "-": .adminOnly]
+    var levels: [String: [String: Level]] = [:]
+    var message = ""
+    for word in table.split(whereSeparator: \.isWhitespace) {
+      if word.hasSuffix(":") {
+        message = String(word.dropLast())
+      } else {
+        let mark = marks[word.first]
+        levels[message, default: [:]][String(word.dropFirst(mark == nil ? 0 : 1))] = mark ?? .open
+      }
+    }
+    return levels
+  }()
+
+  private static let table = """
+    AddressStatus: ip state detail
+    AlertNotice: condition ended_at delivered flap_hold raised_at withdrawn
+    AlertReceiver: id meta name format after stack -sealed_url redacted_url notices failure
+    AlertSilence: subject until
+    ApplyServicesRequest: changes request_id dry_run networks volumes secrets externals prune_stack stack
+      inactive_services local_node_id explicit_volume_names intent
+    ApplyServicesResponse: services changes warnings volumes resolved_paths findings operation_id previous_deploy
+      effects
+    AuditRecord: id meta caller serial action object stacks ~command result reason
+    AwaitedJob: revision job job_revision
+    BackupDamage: found_at text
+    BackupDestination: id meta name repository schedule keep stack max_freeze -sealed_credentials verify_every
+      drill_schedule bandwidth
+    BackupPolicy: method ~command ~verify verify_only
+    BackupRecord: meta destination_id subject attempted_at running error incomplete failures succeeded_at snapshot_id
+      size_bytes frozen_for shares_disk progress damage
+    BackupSelection: destination volume stack
+    BackupSnapshot: id destination name time kind cluster_id stack node_id incomplete rewritten superseded
+    BackupStatus: destination next_run_at entries check drills
+    BackupStatus.Entry: name node_id method state reason record stack
+    CertificateStatus: id name names source dns state expires_at next_order_at issuer serial hosts problem next_step
+      cause detail failures
+    ChangeRolloutRequest: id pause resume roll_back_to promote request_id
+    ChangeRolloutResponse: service findings
+    CheckDeployRequest: service_ids since wait_for_nodes until_started watch
+    CheckDeployResponse: checked_at failures waiting notes progress keep_waiting
+    CheckProgress: parts parts_read part_read_at all_read_at
+    CommandProbe: ~command
+    Condition: id kind severity subject since summary next_step detail nodes services stacks silenced
+    ConditionSubject: kind name
+    ContainerOptions: privileged sysctls extra_hosts dns dns_search dns_options groups shm_bytes tty stdin_open host_pid
+      host_ipc security_options device_cgroup_rules pull_policy log_max_bytes log_max_files docker_api_paths
+      exposed_ports keep_files unset_env cpu_shares memory_swap_bytes oom_score_adjust post_start pre_stop live_paths
+    ContainerSpec: image ~entrypoint entrypoint_set ~args =env user working_directory hostname ~labels mounts read_only
+      cap_add cap_drop devices init stop_signal stop_grace ulimits allow_new_privileges secrets secret_env configs
+      options
+    ControlServicesRequest: services action grace request_id
+    ControlServicesResponse: services
+    CopyDestination: task path source_name chown_to_user
+    CopyFromTaskRequest: task path follow_link
+    CopyFromTaskResponse: chunk
+    CopyToTaskRequest: start chunk end
+    CrashStreak: count since last_at last_run
+    CreateSecretRequest: name labels data request_id kind no_offline username
+    CreateVolumeRequest: name labels driver request_id -options -node_id origin -owner
+    CreateVolumeResponse: volume
+    DNSChallenge: provider secret resolvers skip_propagation_check
+    DataLocation: node_id data_id volume trashed
+    DeliveryFailure: count since last_at retry_at reason
+    DeployIntent: services scope pull_missing start_exited builds files
+    DeployProblem: name message last_lines complete
+    DeployProgress: name succeeded done total verb steps setbacks
+    DeployScope: names recreated no_start keep_templates skip_dependencies extra_volumes
+    DeployWatch: rollouts jobs way_back lenient
+    Drill: destination restore_time start_time
+    EndRunRequest: task remove
+    Event: at kind action id name node_id message index caller
+    ExecRequest: start stdin resize stdin_closed
+    ExecResponse: stdout stderr exit_code
+    ExecStart: task service command env working_directory user tty size detach
+    ExitStatus: code reason at last_lines cause
+    ExternalObject: kind name
+    Failover: group_id epoch data_time automatic empty_volumes
+    FailoverRecord: at from_node_id to_node_id data_time
+    FileSync: tree rules contents dry_run -data_id -exclusive -displaced
+    FileSyncReport: written removed conflicts kept changed_in_cluster displaced replaces_database changes_anything
+    FileTree: files
+    Finding: kind severity object node_id position text path
+    FloatingAddress: ip subnet
+    GRPCProbe: port service
+    GetClusterInfoResponse: cluster_id leader_id leader_address servers commit_index version authority
+    GetIngressRequest: page
+    GetIngressResponse: settings proxy ~compose_file problems hosts next_page_token address_holders address_backups
+    GetNetworkRequest: name
+    GetNetworkResponse: network
+    GetNodeRequest: id
+    GetNodeResponse: node
+    GetOperationRequest: id
+    GetOperationResponse: operation
+    GetSecretByNameRequest: name kind
+    GetSecretByNameResponse: secret ~data
+    GetServiceRequest: id
+    GetServiceResponse: service tally
+    GetStackRequest: name
+    GetStackResponse: stack deploys
+    GetStatusResponse: healthy conditions omitted silences nodes services gaps
+    GetTaskRequest: id
+    GetTaskResponse: task
+    GetVolumeByNameRequest: name
+    GetVolumeByNameResponse: volume
+    HTTPProbe: port ~path
+    HTTPSName: host port
+    HealthCheck: exec http tcp grpc interval timeout retries start_period start_interval wait_for_first_success
+    HealthTimings: interval timeout retries start_period start_interval
+    Image: reference digest size_bytes created_at node_id in_use recorded_at
+    ImageFetch: request failure
+    ImageRequest: requested_at revision reference digest pull_policy
+    ImportVolumeRequest: name node_id -replace -now strip_components chunk end
+    ImportVolumeResponse: volume notes
+    IngressHost: name service port from_labels certificate_expires_at problem
+    IngressSettings: email acme_server acme_ca image constraints address
+    JobSchedule: expression time_zone timeout
+    LifecycleHook: ~command user working_directory =env privileged
+    ListAlertsRequest: page
+    ListAlertsResponse: alerts next_page_token
+    ListAuditRequest: page since by stack
+    ListAuditResponse: records next_page_token
+    ListBackupsResponse: destinations
+    ListCertificatesRequest: page
+    ListCertificatesResponse: certificates next_page_token
+    ListImagesRequest: node_id
+    ListImagesResponse: images
+    ListNetworksRequest: page
+    ListNetworksResponse: networks next_page_token
+    ListNodesRequest: page
+    ListNodesResponse: nodes next_page_token
+    ListOperationsRequest: page feature_level
+    ListOperationsResponse: operations next_page_token
+    ListPeersRequest: node_id
+    ListPeersResponse: peers notes
+    ListProcessesRequest: task
+    ListProcessesResponse: processes
+    ListSecretsRequest: page kind
+    ListSecretsResponse: secrets next_page_token
+    ListServicesRequest: page
+    ListServicesResponse: services tallies next_page_token
+    ListTasksRequest: service node_id page current_only
+    ListTasksResponse: tasks next_page_token
+    ListUsageResponse: usage notes
+    ListVolumesRequest: page ask_nodes sizes paths deleted
+    ListVolumesResponse: volumes next_page_token notes
+    LivePath: node_id source target copy_targets inode
+    LoadImageRequest: chunk node_id
+    LoadImageResponse: images
+    LogEntry: at stream task_id service_name slot node_id line
+    Meta: version created_at updated_at
+    Mount: kind source target read_only tmpfs_size_bytes no_copy create propagation subpath tmpfs_options recursive
+    Network: id meta name ~labels internal bindings services range
+    NetworkAttachment: name aliases address
+    Node: id meta roles labels availability description state message api_address raft_address runtime_problem keys
+      member_id drain_deadline authority leaving forced keys_since drained_by_administrator disk_pressure faults
+      clock_problem blocks relay_lane network_problem
+    NodeDescription: hostname os architecture resources runtime_version warren_version kernel feature_level underlay
+      own_ports data_directory floating_address
+    NodeFaults: disk_low certificate_expires_at unreachable_peers mesh_down
+    ObjectName: kind name
+    Operation: id meta kind subject state step findings error_code error requested_node_id target_node_id volumes
+      attempts drain_grace service_ids pruned deletes_volumes skips_trash restore staged_paths switched_paths failover
+      undelete drill copies garbage progress done_bytes total_bytes
+    OwnPort: use port second_port yielded
+    Page: size token
+    Peer: node_id peer_id path endpoint relay_id last_handshake round_trip mtu
+    Placement: constraints max_per_node spread
+    ProjectFiles: files compose_files omitted env_files profiles
+    ProjectFiles.File: path data mode
+    ProtectionGap: kind subject summary next_step
+    PublishedPort: host_ip host_port container_port protocol mesh assigned
+    PullImageProgress: message done_bytes total_bytes image
+    PullImageRequest: reference node_id for_services
+    RaftServer: id address suffrage healthy last_contact lag reported_leader_id
+    RelativeMount: target origin file has_content use_local
+    ReplicatedMode: replicas
+    ResolvedPath: service_name target volume subpath
+    Resources: nano_cpus memory_bytes
+    RestartPolicy: condition delay max_attempts window
+    Restore: scope name destination at new_name node_id alone choices accept_rewritten
+    RollBackStackRequest: name to request_id from
+    RollBackStackResponse: services findings operation_id deploy
+    Rollout: kind state from_revision to_revision started_at ended_at message failures failed_tasks last_lines strategy
+      keep canary_weights promotions promoted_at paused_by_failure rolled_back_by_failure rebalance
+    ScheduleState: next_run_at basis since used
+    ScheduleState.Span: first last
+    Secret: id meta name ~labels -sealed_data kind version version_created_at no_offline username bindings services
+      highest_version
+    SecretReference: name target uid gid mode secret_id version owned_by_user
+    Service: id meta spec revision deleting tally revisions rollout waits_to_start waiting_for image_digests virtual_ip
+      pins awaited_jobs control applied_control pulled_digest schedule_state port_node_id
+    ServiceChange: spec version position relative_mounts recreate no_start from_compose states_pull_policy
+      build_repository built_image
+    ServiceControl: stopped generation grace kill
+    ServiceLogsRequest: service task follow tail since
+    ServiceRevision: number task made_at
+    ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
+      starts_after_start schedule https backups standbys
+    ServiceTally: running desired updated
+    SignalTaskRequest: task signal
+    Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy
+    StackDeploy: stack number meta previous restores adopted changes images -services -networks -secrets volumes failed
+      caller
+    StandbyPolicy: node_id interval failover max_loss max_freeze bandwidth
+    StandbyStatus: node_id state age reason policy volumes failover_obstacle auto_ready last_failover verification
+      size_bytes
+    StandbyVerification: verified_at ~differences difference_count
+    StartRunRequest: service request_id declared overrides ports service_ports attach tty remove local_node_id
+    StartRunResponse: task findings
+    StreamEventsRequest: follow kinds
+    SupersededData: volume_name at data_time
+    SyncFilesRequest: volume sync chunk
+    SyncFilesResponse: report restarts_users trash_id notes
+    SyncedFile: path kind size digest mode
+    TCPProbe: port
+    Task: id meta service_id service_name slot node_id revision spec desired_state status proven_at running_since
+      crashes standby retired_at superseded_by image_digest rollback_image starts_after address volumes volume_note
+      hostname lingers paths awaits_verification next_image control run data_findings
+    TaskHealth: state ready output last_lines
+    TaskProcess: task_id pid parent_pid user age cpu_time resident_bytes command
+    TaskRun: job scheduled_at attached remove timeout preferred_node_id
+    TaskSpec: container limits reservations restart placement network ports pids_limit readiness liveness
+      ignore_image_health networks network_aliases pin dns_round_robin network_of image_check_timings
+    TaskStatus: attempt state message since container_id pid address last_exit next_attempt_at health image_check
+      standby image_digest mounted_volumes anonymous_volumes exposed_ports next_image post_start_done post_start_failure
+      warnings stopped control_generation
+    TerminalSize: columns rows
+    Ulimit: name soft hard
+    Undelete: node_id trashed new_name replace replaces_empty
+    Underlay: public_key port addresses routes firewall_problem remote_hosts
+    UpdatePolicy: slots percent delay order monitor failure_action max_failure_ratio strategy keep canary_weights
+    UpdateServiceRequest: id version spec replicas request_id force renew_anonymous_volumes -release_pins -now
+      local_node_id
+    UpdateServiceResponse: service previous_replicas findings
+    Usage: node_id task_id container_id service stack slot at cpu_seconds memory_bytes memory_limit_bytes
+      network_received_bytes network_sent_bytes disk_read_bytes disk_written_bytes processes name cpu_percent tasks
+    Volume: id meta name ~labels driver ~options node_id data_id has_data owner transfer hold bindings last_users
+      used_at backup inherited_backup path origin disposal -sealed_options standby declared_standby superseded
+      epoch_start services size_bytes unknown missing deleted_at empty last_backup_at standby_status
+    VolumeBinding: target volume_id name data_id ~options new pins anonymous path bound_at creates_subpath sealed
+    VolumeOrigin: project path
+    VolumeOwner: service_id service_name slot target superseded renewed
+    VolumeTransfer: action data_id term
+    VolumeUser: service_name stack slot
+    WatchTasksRequest: service
+    WatchTasksResponse: kind task
+    """
+}

@@ -1,0 +1,99 @@
+import AccessControl
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import Consensus
+import GRPCCore
+import Logging
+import WarrenAPI
+
+/// On the manager that serves a call: writes its audit record, and holds a viewer or a deployer to its limits.
+struct AuditInterceptor: ServerInterceptor {
+  let store: ClusterStore
+  let log: any ReplicatedLog
+  let logger: Logger
+
+  func intercept<Input: Sendable, Output: Sendable>(
+    request: StreamingServerRequest<Input>, context: ServerContext,
+    next: @Sendable (StreamingServerRequest<Input>, ServerContext) async throws -> StreamingServerResponse<Output>
+  ) async throws -> StreamingServerResponse<Output> {
+    let policy = try RPCPolicy.of(context.descriptor.method)
+    guard let call = AuthorizedCall.current, policy.action != nil || call.context != nil else {
+      return try await next(request, context)
+    }
+    let messages = SerialIterator(over: request.messages)
+    var first = try await messages.next()
+    let subject = CallSubject(of: first)
+    if call.deployer != nil, !ReadConsistency.mayBeStale { _ = try await log.readBarrier() }
+    let audit = auditedCall(call, subject, policy)
+    do {
+      if let role = call.context?.role, var message = first {
+        if let deployer = call.deployer {
+          message = try deployer.admit(message, entersContainers: policy.has(.entersContainers), in: store.view)
+        }
+        try FieldFilter.check(request: message, for: role)
+        first = message
+      }
+      // A viewer is sent no content.
+      if policy.actsOutsideStore, !subject.isDryRun, call.context?.role != .viewer { await audit.begin() }
+      let admitted = StreamingServerRequest(metadata: request.metadata, messages: messages.resumed(with: first))
+      var response = try await ClusterStore.$reviewer.serve(with: audit) { try await next(admitted, context) }
+      var contents = try response.accepted.get()
+      contents.producer = { [producer = contents.producer] writer in
+        do {
+          let filtered = RPCWriter(wrapping: FilteringWriter(base: writer, call: call, store: store))
+          let trailers = try await producer(call.context == nil ? writer : filtered)
+          await audit.end(nil)
+          return trailers
+        } catch {
+          await audit.end(error.original)
+          throw error
+        }
+      }
+      response.accepted = .success(contents)
+      return response
+    } catch {
+      await audit.end(error.original)
+      throw error.original
+    }
+  }
+
+  /// For a call that `AccessInterceptor` has refused.
+  func record<Input: Sendable>(
+    _ refusal: WarrenError, of call: AuthorizedCall, _ request: StreamingServerRequest<Input>
+  ) async throws {
+    let first = call.context == nil ? nil : try? await SerialIterator(over: request.messages).next()
+    await auditedCall(call, CallSubject(of: first), try RPCPolicy.of(call.method)).end(refusal)
+  }
+
+  private func auditedCall(_ call: AuthorizedCall, _ subject: CallSubject, _ policy: RPCPolicy) -> AuditedCall {
+    var record = AuditRecord(id: .random(), caller: call.callerName, action: policy.action ?? call.method)
+    record.serial = call.serial ?? ""
+    subject.describe(in: &record, store.view)
+    return AuditedCall(
+      record, recordsChanges: policy.action != nil, deployer: call.deployer, store: store, logger: logger)
+  }
+}
+
+private struct FilteringWriter<Element: Sendable>: RPCWriterProtocol {
+  let base: RPCWriter<Element>
+  let call: AuthorizedCall
+  let store: ClusterStore
+
+  func write(_ element: Element) async throws { try await write(contentsOf: [element]) }
+
+  func write(contentsOf elements: some Sequence<Element>) async throws {
+    guard let role = call.context?.role else { return try await base.write(contentsOf: elements) }
+    var shown = Array(elements)
+    if let deployer = call.deployer { shown = shown.compactMap { deployer.narrow($0, in: store.view) } }
+    try await base.write(contentsOf: shown.map { try FieldFilter.answer($0, for: role) })
+  }
+}
+
+extension Error {
+  /// gRPC wraps what a handler or a later interceptor throws.
+  fileprivate var original: any Error {
+    guard let status = self as? RPCError, status.code == .unknown, status.message.isEmpty else { return self }
+    return status.cause ?? status
+  }
+}

@@ -1,0 +1,38 @@
+import ClusterModel
+import ClusterSecurity
+import ClusterStore
+import ManagerCore
+import NIOConcurrencyHelpers
+import NodeMembership
+
+/// Stores when each context was last used: at most once an hour, and without delaying the call.
+struct ContextUses: Sendable {
+  private static let retryDelay = Duration.seconds(60)
+
+  private let store: ClusterStore
+  private let attempts = NIOLockedValueBox<[String: Timestamp]>([:])
+
+  init(_ store: ClusterStore) { self.store = store }
+
+  func note(_ peer: VerifiedCertificate) {
+    let now = store.now()
+    let view = store.view
+    // Only an administrator can lack a record: `AccessInterceptor` has refused any other.
+    let context = IssuedContext(
+      serial: peer.serial, name: peer.identity.node.rawValue, role: .admin, expiresAt: peer.expiresAt)
+    if let last = view.contexts[context.id]?.lastUsedAt, now - last < ContextRules.usePrecision { return }
+    let isDue = attempts.withLockedValue { attempts in
+      attempts = attempts.filter { now - $0.value < Self.retryDelay }
+      if attempts[peer.serial] != nil { return false }
+      attempts[peer.serial] = now
+      return true
+    }
+    guard isDue, view.supports(.verification) else { return }
+    Task.detached { [store] in
+      try? await store.update { transaction in
+        if peer.identity.role != .admin, transaction.view.contexts[context.id] == nil { return }
+        try ContextRules.noteUse(of: context, now: now, in: &transaction)
+      }
+    }
+  }
+}

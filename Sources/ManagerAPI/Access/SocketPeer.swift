@@ -1,0 +1,73 @@
+import Foundation
+import GRPCCore
+import NIOCore
+import NIOHPACK
+import NIOHTTP2
+
+/// The process at the other end of the unix socket, as the kernel names it (`SO_PEERCRED` in unix(7)).
+struct SocketPeer: Sendable {
+  private static let header = "warren-socket-peer"
+
+  private let pid: Int32
+  private let uid: UInt32
+
+  /// gRPC shows no connection to an interceptor, so each stream gets the peer as a header, in place of the client's.
+  private final class HeaderWriter: ChannelInboundHandler {
+    typealias InboundIn = HTTP2Frame.FramePayload
+    typealias InboundOut = HTTP2Frame.FramePayload
+
+    private let peer: SocketPeer
+
+    init(_ peer: SocketPeer) { self.peer = peer }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      guard case .headers(var frame) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+      frame.headers.replaceOrAdd(name: SocketPeer.header, value: "\(peer.pid) \(peer.uid)")
+      context.fireChannelRead(wrapInboundOut(.headers(frame)))
+    }
+  }
+
+  static func announce(on stream: any Channel) -> EventLoopFuture<Void> {
+    guard let socket = stream.parent as? any SocketOptionProvider else { return stream.eventLoop.makeSucceededVoidFuture() }
+    let credentials: EventLoopFuture<(pid: Int32, uid: UInt32, gid: UInt32)> = socket.unsafeGetSocketOption(
+      level: .socket, name: NIOBSDSocket.Option(rawValue: SO_PEERCRED))
+    return credentials.flatMapThrowing {
+      let writer = HeaderWriter(SocketPeer(pid: $0.pid, uid: $0.uid))
+      try stream.pipeline.syncOperations.addHandler(writer, position: .first)
+    }
+  }
+
+  private init(pid: Int32, uid: UInt32) {
+    self.pid = pid
+    self.uid = uid
+  }
+
+  /// Only for a call that came over the socket.
+  init?(_ metadata: Metadata) {
+    let parts = metadata[stringValues: Self.header].first { _ in true }?.split(separator: " ") ?? []
+    guard parts.count == 2, let pid = Int32(parts[0]), let uid = UInt32(parts[1]) else { return nil }
+    self.init(pid: pid, uid: uid)
+  }
+
+  /// For root, the user who ran sudo. Root could forge that, as it could everything on this machine.
+  var user: String {
+    if uid == 0, pid > 0, let environment = FileManager.default.contents(atPath: "/proc/\(pid)/environ") {
+      let variables = environment.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+      if let variable = variables.first(where: { $0.hasPrefix("SUDO_USER=") }) {
+        return Self.printable(variable.trimmingPrefix("SUDO_USER="))
+      }
+    }
+    var entry = passwd()
+    var found: UnsafeMutablePointer<passwd>?
+    return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 4096) { buffer in
+      guard let start = buffer.baseAddress, getpwuid_r(uid, &entry, start, buffer.count, &found) == 0, found != nil
+      else { return "\(uid)" }
+      return Self.printable(String(cString: entry.pw_name))
+    }
+  }
+
+  /// The name goes into a header when the call is forwarded.
+  private static func printable(_ name: some StringProtocol) -> String {
+    String(name.prefix(64).map { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) ? $0 : "_" })
+  }
+}

@@ -1,0 +1,30 @@
+import ClusterModel
+import ClusterStore
+import ManagerCore
+
+extension StoreView {
+  func tally(of service: ClusterService) -> (running: Int, desired: Int) {
+    let wanted = wantedTasks(of: service)
+    let desired: Int =
+      switch service.spec.mode {
+      case _ where service.deleting || service.spec.schedule != nil: 0
+      case .replicated(let replicas): replicas
+      case .global: Set(wanted.map(\.nodeID)).count
+      }
+    // A slot counts once: on a node that drains, the former task may run beside the one that takes its place.
+    let running = wanted.filter { $0.status.isServing && $0.nodeID.flatMap(node)?.state != .down }
+    return (Set(running.map { Place(slot: $0.slot, node: $0.slot == 0 ? $0.nodeID : nil) }).count, desired)
+  }
+
+  /// How many of its slots have come to the revision of the last rollout, or of the service when there was none.
+  func updated(of service: ClusterService) -> Int {
+    let wanted = wantedTasks(of: service).filter { $0.revision == service.revision }
+    return wanted.count { service.rollout == nil || $0.provenAt != nil }
+  }
+}
+
+private struct Place: Hashable {
+  var slot: Int
+  /// Of a global service's task.
+  var node: NodeID?
+}
