@@ -13,16 +13,25 @@ struct ContextExport: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "export", abstract: "Export credentials for managing the cluster from another machine.",
     discussion: example(
-      "warren context export laptop.json", "warren context export ci.json --name ci --validity 7d",
-      note: "The file holds an administrator's key, valid until it expires or is revoked. It has mode 0600."))
+      "warren context export laptop.json", "warren context export ci.json --role deployer --stack shop",
+      note: "The file holds a key, valid until it expires or is revoked. It has mode 0600."))
+
+  enum Role: String, Choice { case admin, viewer, deployer }
 
   @Argument(help: "The file to write, which must not be there yet.", completion: .file()) var file: String
-  @Option(help: ArgumentHelp("The name that the managers' logs show (default: the file's name).", valueName: "name")) var name: String?
+  @Option(help: ArgumentHelp("Its name in the audit log (default: the file's name).", valueName: "name")) var name: String?
+  @Option(help: "A viewer reads state and logs. A deployer also changes what runs in its stacks.")
+  var role = Role.admin
+  @Option(help: ArgumentHelp("A stack of the deployer (repeatable).", valueName: "name")) var stack: [String] = []
   @Option(durationHelp: "How long it can be used (default: 90d).")
   var validity: Duration?
   @Option(help: ArgumentHelp("Address of a manager to write into it, several times (default: those of all managers).", valueName: "host:port"))
   var address: [String] = []
   @OptionGroup var options: GlobalOptions
+
+  func validate() throws {
+    if (role == .deployer) == stack.isEmpty { throw ValidationError("--role deployer and --stack need each other") }
+  }
 
   func run() async throws {
     let name = name ?? Self.name(of: file)
@@ -32,17 +41,27 @@ struct ContextExport: AsyncParsableCommand {
     let context = try await issued(to: name)
     try target.write(try context.file())
     try target.finish()
-    Terminal.write(Self.text(context, file))
+    Terminal.write(Self.text(context, file, holder: holder))
   }
 
   private func issued(to name: String) async throws -> AdminContext {
     let key = P256.Signing.PrivateKey()
     let signing = try CertificateRequest.make(for: NodeID(name), key: key)
-    let request = Warren_V1_IssueAdminCertificateRequest.with {
+    let request = Warren_V1_IssueContextRequest.with {
       $0.certificateRequest = Data(signing)
       if let validity { $0.validity = validity.wire }
+      $0.role = role == .viewer ? .viewer : .deployer
+      $0.stacks = stack
     }
-    let answer = try await options.call { try await $0.issueAdminCertificate(request, options: $1) }
+    let answer = try await options.call(needing: .verification) { stub, call in
+      guard role == .admin else { return try await stub.issueContext(request, options: call) }
+      // Managers of every release have this call.
+      let admin = Warren_V1_IssueAdminCertificateRequest.with {
+        $0.certificateRequest = request.certificateRequest
+        if let validity { $0.validity = validity.wire }
+      }
+      return try await stub.issueAdminCertificate(admin, options: call)
+    }
     return try AdminContext(addresses: address.isEmpty ? answer.addresses : address, credentials: try NodeCredentials(answer.issued, key: key))
   }
 
@@ -52,7 +71,15 @@ struct ContextExport: AsyncParsableCommand {
     return last.split(separator: ".").first.map(String.init) ?? last
   }
 
-  static func text(_ context: AdminContext, _ file: String) -> String {
+  private var holder: String {
+    switch role {
+    case .admin: "is an administrator of the cluster"
+    case .viewer: "can read the state and the logs of the whole cluster"
+    case .deployer: "can change what runs in \(stack.joined(separator: ", ")), and read its data"
+    }
+  }
+
+  static func text(_ context: AdminContext, _ file: String, holder: String) -> String {
     """
     ✓ Context exported: \(file)
       Name: \(context.name)
@@ -61,7 +88,7 @@ struct ContextExport: AsyncParsableCommand {
       Certificate: \(context.serial)
       Expires: \(context.expiresAt.wire.rfc3339)
 
-    Who has this file is an administrator of the cluster. On the other machine:
+    Whoever has this file \(holder). On the other machine:
         warren context import NAME \(file)
     To make it invalid before it expires:
         warren context revoke --serial \(context.serial)

@@ -56,8 +56,10 @@ struct EventsCommand: AsyncParsableCommand {
   /// `2026-03-01T09:00:00Z task web.1 running on edge-1 (3kq9…): message`.
   static func text(_ event: Warren_V1_Event) -> String {
     let place = event.nodeID.isEmpty ? "" : " on \(event.nodeID)"
+    let caller = event.caller.isEmpty ? "" : " by \(event.caller)"
     let name = event.name.isEmpty ? event.id : "\(event.name) (\(event.id))"
     let message = event.message.isEmpty ? "" : ": \(event.message)"
-    return TextTable.singleLine("\(event.at.rfc3339) \(event.kind) \(name) \(event.action)\(place)\(message)") + "\n"
+    let line = "\(event.at.rfc3339) \(event.kind) \(name) \(event.action)\(place)\(caller)\(message)"
+    return TextTable.singleLine(line) + "\n"
   }
 }

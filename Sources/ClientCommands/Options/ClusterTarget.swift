@@ -1,6 +1,9 @@
 import ClusterModel
 import ClusterSecurity
+import CommandKit
 import ProgramSupport
+import Synchronization
+import WarrenAPI
 
 /// Which cluster a command is for, and how it is reached.
 enum ClusterTarget: Sendable {
@@ -26,7 +29,7 @@ extension GlobalOptions {
 
   private func target(of context: String) async throws -> ClusterTarget {
     if context == ContextDirectory.none { return .sockets([DaemonSocket.defaultPath]) }
-    let known = try await ContextDirectory().context(context)
+    let known = try await ContextDirectory().contextInUse(context)
     return .managers(known.addresses, known.credentials)
   }
 
@@ -41,6 +44,20 @@ extension GlobalOptions {
       }
     }
     let list = addresses.fields(separator: ",").map(String.init)
-    return .managers(list, try await directory.context(name).credentials)
+    return .managers(list, try await directory.contextInUse(name).credentials)
+  }
+}
+
+extension ContextDirectory {
+  private static let hasWarned = Atomic(false)
+
+  /// Nothing renews a context, so a CI job would otherwise just fail one day.
+  fileprivate func contextInUse(_ name: String) async throws -> AdminContext {
+    let context = try await context(name)
+    if context.expiresSoon(now: .now), !Self.hasWarned.exchange(true, ordering: .relaxed) {
+      let end = TimeText.wholeSeconds(context.expiresAt.wire)
+      Terminal.warn("context \(name) expires at \(end); ask an administrator for a new one: warren context export")
+    }
+    return context
   }
 }

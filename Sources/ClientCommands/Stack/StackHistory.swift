@@ -14,7 +14,7 @@ struct StackHistory: AsyncParsableCommand {
   @OptionGroup var watching: WatchOptions
 
   private struct Row: ListDisplayable {
-    static let header = ["DEPLOY", "STATUS", "AGE", "CHANGES"]
+    static let header = ["DEPLOY", "STATUS", "AGE", "BY", "CHANGES"]
     static let emptyText = "No deploys found"
     private static let mostChanges = 5
 
@@ -22,7 +22,7 @@ struct StackHistory: AsyncParsableCommand {
     let current: Warren_V1_StackDeploy?
 
     var identifier: String { "\(deploy.number)" }
-    var cells: [String] { [identifier, status, TimeText.age(of: deploy.meta.createdAt), changes] }
+    var cells: [String] { [identifier, status, TimeText.age(of: deploy.meta.createdAt), deploy.caller.orDash, changes] }
 
     private var status: String {
       if deploy.number == current?.number { return deploy.failed ? "current, incomplete" : "current" }

@@ -1,0 +1,47 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+struct AuditCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "audit", abstract: "List who changed the cluster, read its data, or was refused.",
+    discussion: example(
+      "warren audit --since 7d", "warren audit --by ci --stack shop",
+      note: "The last \(AuditRecord.mostKept) calls and \(AuditRecord.mostRefusals) refusals are kept."))
+
+  @Option(help: "Only since a time or for an age, for example 7d.", transform: { try TimeText.parse($0) })
+  var since: Google_Protobuf_Timestamp?
+  @Option(help: ArgumentHelp("Only this context, or this Unix user.", valueName: "name")) var by = ""
+  @Option(help: ArgumentHelp("Only calls about this stack.", valueName: "name")) var stack = ""
+  @OptionGroup var options: GlobalOptions
+  @OptionGroup var format: OutputOptions
+
+  private struct Row: ListDisplayable {
+    static let header = ["TIME", "CALLER", "ACTION", "OBJECT", "RESULT", "DETAIL"]
+    static let emptyText = "No records found"
+    let record: Warren_V1_AuditRecord
+
+    var identifier: String { record.id }
+
+    var cells: [String] {
+      let detail = [record.command, record.reason].filter { !$0.isEmpty }.joined(separator: ": ")
+      return [
+        TimeText.wholeSeconds(record.meta.createdAt), record.caller, record.action, record.object.orDash,
+        "\(record.result)", detail.orDash,
+      ]
+    }
+  }
+
+  func run() async throws {
+    let request = Warren_V1_ListAuditRequest.with {
+      if let since { $0.since = since }
+      $0.by = by
+      $0.stack = stack
+    }
+    let records = try await options.withClient { try await $0.audit(request, options.callOptions) }
+    try format.print(records, rows: records.map(Row.init))
+  }
+}

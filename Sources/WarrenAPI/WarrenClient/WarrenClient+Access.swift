@@ -1,0 +1,21 @@
+import ClusterModel
+package import GRPCCore
+package import WarrenProto
+
+extension WarrenClient {
+  package func allContexts(_ options: CallOptions) async throws -> [Warren_V1_IssuedContext] {
+    try await allItems(of: \.contexts, next: \.nextPageToken) { page in
+      try await call(needing: .verification) { try await $0.listContexts(.with { $0.page = page }, options: options) }
+    }
+  }
+
+  package func audit(
+    _ request: Warren_V1_ListAuditRequest, _ options: CallOptions
+  ) async throws -> [Warren_V1_AuditRecord] {
+    var request = request
+    return try await allItems(of: \.records, next: \.nextPageToken) { page in
+      request.page = page
+      return try await call(needing: .verification) { try await $0.listAudit(request, options: options) }
+    }
+  }
+}
