@@ -11,6 +11,8 @@ package protocol NodeOperations: VolumeOperations, ContainerOperations {
   func listImages() async throws -> [NodeImage]
   /// Reads an OCI layout or `docker save` archive (tar, optionally gzip or zstd).
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage]
+  /// Whether an archive may leave this layer out.
+  func hasLayer(_ digest: String) async throws -> Bool
   /// An OCI layout archive of an image that was loaded on this node, not pulled. Nothing is read before the stream is.
   /// - Throws: `notFound` when it has no such image.
   func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error>

@@ -1,7 +1,7 @@
 /// One entry of a tar archive. https://www.gnu.org/software/tar/manual/html_node/Standard.html
-struct TarMember: Equatable, Sendable {
+package struct TarMember: Equatable, Sendable {
   /// By its type flag.
-  enum Kind: UInt8 {
+  package enum Kind: UInt8, Sendable {
     case file = 0x30
     case hardLink = 0x31
     case symbolicLink = 0x32
@@ -13,22 +13,22 @@ struct TarMember: Equatable, Sendable {
     case other = 0xff
   }
 
-  static let endOfArchive = [UInt8](repeating: 0, count: 1024)
+  package static let endOfArchive = [UInt8](repeating: 0, count: 1024)
 
-  var name: RawPath
-  var kind: Kind
-  var link: RawPath = []
-  var size = 0
+  package var name: RawPath
+  package var kind: Kind
+  package var link: RawPath = []
+  package var size = 0
   var mode: UInt32 = 0
   var owner = FileOwner(uid: 0, gid: 0)
   /// Seconds since 1970.
   var modified = 0
 
   /// What precedes its content, in the GNU format.
-  var header: [UInt8] { Self.overflow(of: name, as: .longName) + Self.overflow(of: link, as: .longLink) + block }
+  package var header: [UInt8] { Self.overflow(of: name, as: .longName) + Self.overflow(of: link, as: .longLink) + block }
 
   /// What follows its content.
-  var padding: [UInt8] { [UInt8](repeating: 0, count: -size & 511) }
+  package var padding: [UInt8] { [UInt8](repeating: 0, count: -size & 511) }
 
   private static func overflow(of path: RawPath, as kind: Kind) -> [UInt8] {
     if path.count <= 100 { return [] }

@@ -13,7 +13,7 @@ package struct TarScanner: Sendable {
     package var hasDotPrefix = true
   }
 
-  enum Event {
+  package enum Event {
     case member(TarMember)
     /// Of the last member.
     case content(ArraySlice<UInt8>)
@@ -61,7 +61,7 @@ package struct TarScanner: Sendable {
 
   package mutating func scan(_ piece: [UInt8]) throws(WarrenError) { _ = try events(in: piece) }
 
-  mutating func events(in piece: [UInt8]) throws(WarrenError) -> [Event] {
+  package mutating func events(in piece: [UInt8]) throws(WarrenError) -> [Event] {
     var rest = piece[...]
     while !rest.isEmpty {
       let skipped = min(bytesToSkip, rest.count)

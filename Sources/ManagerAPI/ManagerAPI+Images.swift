@@ -57,6 +57,15 @@ extension ManagerAPI {
     return .with { $0.images = images.map { $0.wire(on: node.id) } }
   }
 
+  package func findLayer(
+    request: Warren_V1_FindLayerRequest, context: ServerContext
+  ) async throws -> Warren_V1_FindLayerResponse {
+    let node = try await imageNode(request.nodeID)
+    guard store.view.featureLevel(of: node.id) >= .verification, request.digest.utf8.count < 200 else { return .init() }
+    let found = try await context.whileConnected { try await node.operations.hasLayer(request.digest) }
+    return .with { $0.found = found }
+  }
+
   /// The records come from the archive as it passes, because a worker could report any name and digest.
   private func load(
     _ archive: AsyncThrowingStream<[UInt8], any Error>, on node: NodeID, _ operations: any NodeOperations

@@ -110,6 +110,7 @@ struct RPCPolicy: Sendable {
     "SignalTask": RPCPolicy(.admins, .forwardedToLeader, .deployers, .entersContainers, .acts("kill")),
 
     "LoadImage": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("image load")),
+    "FindLayer": RPCPolicy(.admins, .forwardedToLeader, .deployers),
     "PullImage": RPCPolicy(.admins, .forwardedToLeader, .deployers, .acts("image pull")),
     "ListImages": RPCPolicy(.admins, .forwardedToLeader, .viewers, .deployers),
     "PruneImages": RPCPolicy(.admins, .forwardedToLeader, .acts("image prune")),

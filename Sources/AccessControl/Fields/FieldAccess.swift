@@ -95,6 +95,8 @@ enum FieldAccess {
     FileSync: tree rules contents dry_run -data_id -exclusive -displaced
     FileSyncReport: written removed conflicts kept changed_in_cluster displaced replaces_database changes_anything
     FileTree: files
+    FindLayerRequest: node_id digest
+    FindLayerResponse: found
     Finding: kind severity object node_id position text path
     FloatingAddress: ip subnet
     GRPCProbe: port service

@@ -38,17 +38,3 @@ struct ImageLoad: AsyncParsableCommand {
     try format.print(images, rows: images.map(ImageRow.init))
   }
 }
-
-extension WarrenClient {
-  /// - Parameter node: empty means the manager that is asked.
-  func loadImages(_ archive: ArchiveFile, on node: String, _ options: CallOptions) async throws -> [Warren_V1_Image] {
-    try await archive.reportingReadErrors {
-      try await stream { stub in
-        try await stub.loadImage(options: options) { writer in
-          try await writer.write(.with { $0.nodeID = node })
-          while let chunk = try archive.read() { try await writer.write(.with { $0.chunk = .init(chunk) }) }
-        }.images
-      }
-    }
-  }
-}

@@ -131,6 +131,11 @@ package actor ImageStore {
     return try await list().filter { names.contains($0.reference) }
   }
 
+  package func hasLayer(_ digest: String) async throws -> Bool {
+    guard let digest = try? Digest(digest) else { return false }
+    return try await installer().content.size(of: digest) != nil
+  }
+
   /// - Parameter inUse: references that tasks of this node use.
   package func list(inUse: Set<String> = []) async throws -> [NodeImage] {
     let installer = try await installer()

@@ -37,6 +37,10 @@ struct RemoteNode: NodeOperations {
     return try await images(.loadImages(.init()), input: input)
   }
 
+  func hasLayer(_ digest: String) async throws -> Bool {
+    try await answer(to: .findLayer(digest)) { if case .hasLayer_p(let found) = $0 { found } else { nil } }
+  }
+
   static func input(_ archive: @escaping ArchiveSource) -> OperationTable.Input {
     { writer in
       do {

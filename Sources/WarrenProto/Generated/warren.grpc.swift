@@ -547,6 +547,19 @@ package enum Warren_V1_WarrenAPI: Sendable {
                 type: .clientStreaming
             )
         }
+        /// Namespace for "FindLayer" metadata.
+        package enum FindLayer: Sendable {
+            /// Request type for "FindLayer".
+            package typealias Input = Warren_V1_FindLayerRequest
+            /// Response type for "FindLayer".
+            package typealias Output = Warren_V1_FindLayerResponse
+            /// Descriptor for "FindLayer".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "warren.v1.WarrenAPI"),
+                method: "FindLayer",
+                type: .unary
+            )
+        }
         /// Namespace for "PullImage" metadata.
         package enum PullImage: Sendable {
             /// Request type for "PullImage".
@@ -1447,6 +1460,7 @@ package enum Warren_V1_WarrenAPI: Sendable {
             SignalTask.descriptor,
             ListUsage.descriptor,
             LoadImage.descriptor,
+            FindLayer.descriptor,
             PullImage.descriptor,
             ListImages.descriptor,
             PruneImages.descriptor,
@@ -2205,6 +2219,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_LoadImageRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LoadImageResponse>
+
+        /// Handle the "FindLayer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Warren_V1_FindLayerRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Warren_V1_FindLayerResponse` messages.
+        func findLayer(
+            request: GRPCCore.StreamingServerRequest<Warren_V1_FindLayerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FindLayerResponse>
 
         /// Handle the "PullImage" method.
         ///
@@ -3909,6 +3941,24 @@ extension Warren_V1_WarrenAPI {
             request: GRPCCore.StreamingServerRequest<Warren_V1_LoadImageRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Warren_V1_LoadImageResponse>
+
+        /// Handle the "FindLayer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Warren_V1_FindLayerResponse` message.
+        func findLayer(
+            request: GRPCCore.ServerRequest<Warren_V1_FindLayerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Warren_V1_FindLayerResponse>
 
         /// Handle the "PullImage" method.
         ///
@@ -5617,6 +5667,24 @@ extension Warren_V1_WarrenAPI {
             context: GRPCCore.ServerContext
         ) async throws -> Warren_V1_LoadImageResponse
 
+        /// Handle the "FindLayer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        ///
+        /// - Parameters:
+        ///   - request: A `Warren_V1_FindLayerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Warren_V1_FindLayerResponse` to respond with.
+        func findLayer(
+            request: Warren_V1_FindLayerRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Warren_V1_FindLayerResponse
+
         /// Handle the "PullImage" method.
         ///
         /// - Parameters:
@@ -7104,6 +7172,17 @@ extension Warren_V1_WarrenAPI.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Warren_V1_WarrenAPI.Method.FindLayer.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FindLayerRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FindLayerResponse>(),
+            handler: { request, context in
+                try await self.findLayer(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Warren_V1_WarrenAPI.Method.PullImage.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_PullImageRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_PullImageProgress>(),
@@ -8248,6 +8327,17 @@ extension Warren_V1_WarrenAPI.ServiceProtocol {
     ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_LoadImageResponse> {
         let response = try await self.loadImage(
             request: request,
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func findLayer(
+        request: GRPCCore.StreamingServerRequest<Warren_V1_FindLayerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Warren_V1_FindLayerResponse> {
+        let response = try await self.findLayer(
+            request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
@@ -9517,6 +9607,19 @@ extension Warren_V1_WarrenAPI.SimpleServiceProtocol {
         return GRPCCore.ServerResponse<Warren_V1_LoadImageResponse>(
             message: try await self.loadImage(
                 request: request.messages,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func findLayer(
+        request: GRPCCore.ServerRequest<Warren_V1_FindLayerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Warren_V1_FindLayerResponse> {
+        return GRPCCore.ServerResponse<Warren_V1_FindLayerResponse>(
+            message: try await self.findLayer(
+                request: request.message,
                 context: context
             ),
             metadata: [:]
@@ -11304,6 +11407,29 @@ extension Warren_V1_WarrenAPI {
             deserializer: some GRPCCore.MessageDeserializer<Warren_V1_LoadImageResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_LoadImageResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FindLayer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FindLayerRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FindLayerResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func findLayer<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FindLayerRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FindLayerRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FindLayerResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FindLayerResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "PullImage" method.
@@ -13971,6 +14097,40 @@ extension Warren_V1_WarrenAPI {
             try await self.client.clientStreaming(
                 request: request,
                 descriptor: Warren_V1_WarrenAPI.Method.LoadImage.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "FindLayer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
+        ///   - serializer: A serializer for `Warren_V1_FindLayerRequest` messages.
+        ///   - deserializer: A deserializer for `Warren_V1_FindLayerResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func findLayer<Result>(
+            request: GRPCCore.ClientRequest<Warren_V1_FindLayerRequest>,
+            serializer: some GRPCCore.MessageSerializer<Warren_V1_FindLayerRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Warren_V1_FindLayerResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FindLayerResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Warren_V1_WarrenAPI.Method.FindLayer.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -17140,6 +17300,35 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
         )
     }
 
+    /// Call the "FindLayer" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Warren_V1_FindLayerRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findLayer<Result>(
+        request: GRPCCore.ClientRequest<Warren_V1_FindLayerRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FindLayerResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.findLayer(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Warren_V1_FindLayerRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Warren_V1_FindLayerResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "PullImage" method.
     ///
     /// - Parameters:
@@ -20129,6 +20318,39 @@ extension Warren_V1_WarrenAPI.ClientProtocol {
             producer: producer
         )
         return try await self.loadImage(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FindLayer" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Whether LoadImage can do without a layer. A node below feature level 11 has none.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findLayer<Result>(
+        _ message: Warren_V1_FindLayerRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Warren_V1_FindLayerResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Warren_V1_FindLayerRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.findLayer(
             request: request,
             options: options,
             onResponse: handleResponse

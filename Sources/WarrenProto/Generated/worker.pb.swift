@@ -1375,6 +1375,15 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     set {request = .switchPath(newValue)}
   }
 
+  /// a digest; needs feature level 11
+  package var findLayer: String {
+    get {
+      if case .findLayer(let v)? = request {return v}
+      return String()
+    }
+    set {request = .findLayer(newValue)}
+  }
+
   /// for pull_image, when the cluster has one for the image's registry
   package var login: Warren_V1_RegistryLogin {
     get {_login ?? Warren_V1_RegistryLogin()}
@@ -1437,6 +1446,8 @@ package nonisolated struct Warren_V1_OperationStart: Sendable {
     case fetchSnapshot(Warren_V1_SnapshotFetch)
     /// needs feature level 9; answered with a note
     case switchPath(Warren_V1_PathSwitch)
+    /// a digest; needs feature level 11
+    case findLayer(String)
 
   }
 
@@ -2146,6 +2157,14 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     set {output = .fetched(newValue)}
   }
 
+  package var hasLayer_p: Bool {
+    get {
+      if case .hasLayer_p(let v)? = output {return v}
+      return false
+    }
+    set {output = .hasLayer_p(newValue)}
+  }
+
   /// One of the two is last; without it the operation was cut off.
   package var end: Bool {
     get {
@@ -2199,6 +2218,7 @@ package nonisolated struct Warren_V1_OperationOutput: Sendable {
     case addressProbe(Warren_V1_AddressProbe)
     case processes(Warren_V1_ListProcessesResponse)
     case fetched(Warren_V1_FetchProgress)
+    case hasLayer_p(Bool)
     /// One of the two is last; without it the operation was cut off.
     case end(Bool)
     case failure(Warren_V1_SessionError)
@@ -4017,7 +4037,7 @@ nonisolated extension Warren_V1_ManagerEntry: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationStart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{4}\u{9}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}logs\0\u{1}exec\0\u{3}list_images\0\u{3}load_images\0\u{3}pull_image\0\u{3}prune_images\0\u{1}login\0\u{3}list_peers\0\u{3}list_volumes\0\u{3}export_volume\0\u{3}import_volume\0\u{3}checksum_volume\0\u{3}delete_volume\0\u{3}export_image\0\u{3}list_usage\0\u{3}trash_volume\0\u{3}restore_volume\0\u{3}list_trash\0\u{3}survey_data\0\u{4}\u{a}sync_files\0\u{3}get_sync_base\0\u{3}set_sync_base\0\u{4}\u{8}probe_ports\0\u{4}\u{a}copy_from\0\u{3}copy_to\0\u{3}list_processes\0\u{1}signal\0\u{4}\u{11}fetch_snapshot\0\u{3}switch_path\0\u{3}find_layer\0\u{4}\u{8}probe_repository\0\u{3}run_backup\0\u{3}list_backup_records\0\u{4}\u{1c}list_replicas\0\u{3}sync_replica\0\u{3}promote_replica\0\u{4}\u{8}get_grantor_status\0\u{4}(probe_address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4391,6 +4411,14 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
           self.request = .switchPath(v)
         }
       }()
+      case 72: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .findLayer(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupAccess?
         var hadOneofValue = false
@@ -4616,6 +4644,10 @@ nonisolated extension Warren_V1_OperationStart: SwiftProtobuf.Message, SwiftProt
     case .switchPath?: try {
       guard case .switchPath(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
+    }()
+    case .findLayer?: try {
+      guard case .findLayer(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 72)
     }()
     case .probeRepository?: try {
       guard case .probeRepository(let v)? = self.request else { preconditionFailure() }
@@ -5437,7 +5469,7 @@ nonisolated extension Warren_V1_OperationInput: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OperationOutput"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{a}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}(address_probe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}started\0\u{1}log\0\u{1}exec\0\u{1}image\0\u{1}progress\0\u{1}pruned\0\u{1}end\0\u{1}failure\0\u{1}peer\0\u{1}volume\0\u{1}archive\0\u{1}checksum\0\u{1}usage\0\u{1}path\0\u{1}note\0\u{1}exported\0\u{2}\u{d}synced\0\u{3}sync_base\0\u{2}\u{9}unreached\0\u{2}\u{a}processes\0\u{2}\u{14}fetched\0\u{4}\u{2}has_layer\0\u{4}\u{8}backup_progress\0\u{3}backup_record\0\u{4}\u{1d}replica_status\0\u{1}promoted\0\u{4}\u{9}grantor_status\0\u{4}(address_probe\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5701,6 +5733,14 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
           self.output = .fetched(v)
         }
       }()
+      case 72: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.output != nil {try decoder.handleConflictingOneOf()}
+          self.output = .hasLayer_p(v)
+        }
+      }()
       case 80: try {
         var v: Warren_V1_BackupProgress?
         var hadOneofValue = false
@@ -5877,6 +5917,10 @@ nonisolated extension Warren_V1_OperationOutput: SwiftProtobuf.Message, SwiftPro
     case .fetched?: try {
       guard case .fetched(let v)? = self.output else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    }()
+    case .hasLayer_p?: try {
+      guard case .hasLayer_p(let v)? = self.output else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 72)
     }()
     case .backupProgress?: try {
       guard case .backupProgress(let v)? = self.output else { preconditionFailure() }

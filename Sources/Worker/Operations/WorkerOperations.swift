@@ -71,6 +71,10 @@ package struct WorkerOperations: NodeOperations {
     try await runtime.client.whileAnswering { try await runtime.images.load(archive) }
   }
 
+  package func hasLayer(_ digest: String) async throws -> Bool {
+    try await runtime.client.whileAnswering { try await runtime.images.hasLayer(digest) }
+  }
+
   package func exportImage(_ reference: String) async throws -> AsyncThrowingStream<[UInt8], any Error> {
     try await runtime.client.whileAnswering { try await runtime.images.export(reference) }
   }

@@ -99,6 +99,9 @@ struct OperationServer: Sendable {
       try await write(try await operations.listImages(), writer)
     case .loadImages:
       try await write(try await operations.loadImages(Self.archive(try await Self.first(inputs))), writer)
+    case .findLayer(let digest):
+      let found = try await operations.hasLayer(digest)
+      try await writer.write(.with { $0.hasLayer_p = found })
     case .pullImage(let pull):
       let progress = try await operations.pullImage(pull.reference, login: start.hasLogin ? RegistryLogin(wire: start.login) : nil)
       try await started(writer)

@@ -65,6 +65,8 @@ final class FakeNode: NodeOperations, WithoutVolumes, WithoutContainers {
 
   func listImages() async throws -> [NodeImage] { state.withLockedValue { $0.images } }
 
+  func hasLayer(_ digest: String) -> Bool { false }
+
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] {
     for try await chunk in archive {
       state.withLockedValue {

@@ -221,6 +221,7 @@ private final class EndlessNode: NodeOperations, WithoutVolumes, WithoutContaine
     endless()
   }
   func listImages() async throws -> [NodeImage] { [] }
+  func hasLayer(_ digest: String) -> Bool { false }
   func loadImages(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [NodeImage] { [] }
   func pullImage(_ reference: String, login: RegistryLogin?) async throws -> AsyncThrowingStream<PullProgress, any Error> { endless() }
   func pruneImages(only references: [String]) async throws -> (references: [String], freedBytes: Int64) { ([], 0) }

@@ -55,6 +55,8 @@ struct ImageArchive: Sendable {
   var texts: [String: [UInt8]] = [:]
   var files: [String: StoredFile] = [:]
   var links: [String: String] = [:]
+  /// The layers that the node is said to have already.
+  var omitted: [Digest] = []
 
   /// - Parameter store: consumes each file that is not one of `documents`.
   init(
@@ -63,6 +65,12 @@ struct ImageArchive: Sendable {
   ) async throws {
     let reader = TarReader(plain)
     while let entry = try await reader.next() {
+      if entry.kind == .hardLink, let layer = OmittedLayer(link: entry.link) {
+        let compression = Decompression(magic: layer.head)
+        files[entry.path] = StoredFile(digest: layer.digest, size: layer.size, compression: compression)
+        omitted.append(layer.digest)
+        continue
+      }
       switch entry.kind {
       case .hardLink, .symbolicLink: links[entry.path] = entry.link
       case .file where Self.documents.contains(entry.path):

@@ -14,6 +14,7 @@ struct ImageLoader: Sendable {
       let stored = try await Decompression.read(archive) { plain in
         try await ImageArchive(reading: plain) { try await store($0, $1, lease: lease) }
       }
+      for digest in stored.omitted { try await content.keep(digest, in: lease) }
       // All that can be wrong with any of them shows before the first one is named.
       var ready: [(name: String, target: Descriptor, parts: ImageInstaller.Parts)] = []
       for image in try stored.images(for: installer.platform) {

@@ -1,0 +1,97 @@
+import ClusterModel
+import Crypto
+import FileCopy
+import OCI
+
+/// Rewrites an uncompressed image archive as it is read, without the layers that the node has.
+struct ThinArchive {
+  private enum Member {
+    /// Its header is held back until its first bytes show whether it is a layer.
+    case undecided(TarMember, head: [UInt8])
+    case copied(TarMember, bytesLeft: Int)
+    case omitted
+  }
+
+  /// By member name, for archives whose names are not digests.
+  private let digests: [[UInt8]: Digest]
+  private let isOnNode: @Sendable (Digest) async -> Bool
+  private var scanner = TarScanner()
+  private var member = Member.omitted
+  private var isFirstChunk = true
+  /// It is compressed, or damaged in a way that the node will name.
+  private var isOpaque = false
+
+  init(digests: [[UInt8]: Digest], isOnNode: @escaping @Sendable (Digest) async -> Bool) {
+    self.digests = digests
+    self.isOnNode = isOnNode
+  }
+
+  /// Reads the archive to its end, or until it turns out not to be a plain tar archive.
+  static func digests(reading next: () throws -> [UInt8]?) rethrows -> [[UInt8]: Digest] {
+    var scanner = TarScanner()
+    var hashes: [[UInt8]: SHA256] = [:]
+    var name: [UInt8]?
+    while let chunk = try next(), let events = try? scanner.events(in: chunk) {
+      for event in events {
+        switch event {
+        case .member(let member):
+          name = digest(inName: member.name) == nil ? member.name : nil
+          if let name { hashes[name] = SHA256() }
+        case .content(let bytes): if let name { hashes[name]?.update(data: bytes) }
+        }
+      }
+    }
+    return hashes.compactMapValues { try? Digest(hex: Hexadecimal.text($0.finalize())) }
+  }
+
+  /// - Returns: what is to be sent for this chunk.
+  mutating func rewrite(_ chunk: [UInt8]) async throws -> [UInt8] {
+    if exchange(&isFirstChunk, with: false) {
+      var probe = scanner
+      isOpaque = chunk.count < 512 || (try? probe.events(in: chunk)) == nil
+    }
+    if isOpaque { return chunk }
+    var output: [UInt8] = []
+    for event in try scanner.events(in: chunk) {
+      switch (event, member) {
+      case (.member(let next), _) where next.size == 0: output += next.header
+      case (.member(let next), _): member = .undecided(next, head: [])
+      case (.content(let bytes), .undecided(let file, let head)): output += await decide(file, head: head + bytes)
+      case (.content(let bytes), .copied(let file, let bytesLeft)): output += copy(bytes[...], of: file, bytesLeft)
+      case (.content, .omitted): break
+      }
+    }
+    return output
+  }
+
+  /// Nothing if the archive was cut off, which the node then reports.
+  var end: [UInt8] { isOpaque || (try? scanner.finish()) == nil ? [] : TarMember.endOfArchive }
+
+  private mutating func decide(_ file: TarMember, head: [UInt8]) async -> [UInt8] {
+    if head.count < min(file.size, OmittedLayer.magicBytes) {
+      member = .undecided(file, head: head)
+      return []
+    }
+    // The leader reads the manifests itself, so every JSON document travels.
+    let isDocument = file.size < 32 || "{[ \n".utf8.contains(head[0])
+    guard file.kind == .file, !isDocument, let digest = Self.digest(inName: file.name) ?? digests[file.name],
+      await isOnNode(digest)
+    else { return file.header + copy(head[...], of: file, file.size) }
+    var link = file
+    link.kind = .hardLink
+    link.link = Array(OmittedLayer(digest: digest, size: Int64(file.size), head: head).link.utf8)
+    link.size = 0
+    member = .omitted
+    return link.header
+  }
+
+  private mutating func copy(_ bytes: ArraySlice<UInt8>, of file: TarMember, _ bytesLeft: Int) -> [UInt8] {
+    member = .copied(file, bytesLeft: bytesLeft - bytes.count)
+    return Array(bytes) + (bytesLeft == bytes.count ? file.padding : [])
+  }
+
+  private static func digest(inName name: [UInt8]) -> Digest? {
+    let path = String(decoding: name, as: UTF8.self).trimmingPrefix("./")
+    return path.hasPrefix("blobs/sha256/") ? try? Digest(hex: String(path.dropFirst("blobs/sha256/".count))) : nil
+  }
+}

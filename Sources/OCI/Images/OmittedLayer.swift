@@ -1,0 +1,28 @@
+/// Stands in an archive for a layer that the receiving node has: the target of a hard link with the layer's name.
+package struct OmittedLayer: Sendable {
+  package static let magicBytes = 4
+
+  package let digest: Digest
+  package let size: Int64
+  /// Its first bytes, which tell its compression.
+  package let magic: UInt32
+
+  package init(digest: Digest, size: Int64, head: some Sequence<UInt8>) {
+    self.digest = digest
+    self.size = size
+    magic = head.prefix(Self.magicBytes).reduce(0) { $0 << 8 | UInt32($1) }
+  }
+
+  package init?(link: String) {
+    let parts = link.split(separator: "/")
+    guard parts.count == 4, parts[0] == "warren-layer", let digest = try? Digest(hex: String(parts[1])),
+      let size = Int64(parts[2]), (1..<1 << 40).contains(size), let magic = UInt32(parts[3], radix: 16)
+    else { return nil }
+    self.digest = digest
+    self.size = size
+    self.magic = magic
+  }
+
+  package var link: String { "warren-layer/\(digest.hex)/\(size)/\(String(magic, radix: 16))" }
+  package var head: [UInt8] { withUnsafeBytes(of: magic.bigEndian, Array.init) }
+}
