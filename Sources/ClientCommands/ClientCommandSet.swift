@@ -11,7 +11,7 @@ package enum ClientCommandSet {
       IngressCommand.self, CertificateCommand.self,
       BackupCommand.self,
       OperationCommand.self, EventsCommand.self, StatsCommand.self, DashboardCommand.self, ContextCommand.self,
-      AccessCommand.self, AuditCommand.self,
+      AccessCommand.self, AuditCommand.self, DialStdioCommand.self,
     ]
   }
 

@@ -68,14 +68,32 @@ package enum DaemonSocket {
 
   /// Whether somebody takes connections there.
   package static func isServed(_ path: String) -> Bool {
+    guard let descriptor = connection(to: path, flags: Int32(SOCK_NONBLOCK.rawValue)) else {
+      // Somebody listens, but has more connections waiting than it takes.
+      return errno == EAGAIN
+    }
+    close(descriptor)
+    return true
+  }
+
+  /// Nil with `errno` set if it cannot be made.
+  package static func connection(to path: String, flags: Int32 = 0) -> Int32? {
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
-    guard path.utf8.count < MemoryLayout.size(ofValue: address.sun_path) else { return false }
+    guard path.utf8.count < MemoryLayout.size(ofValue: address.sun_path) else {
+      errno = ENAMETOOLONG
+      return nil
+    }
     withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
-    let descriptor = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue), 0)
-    defer { close(descriptor) }
-    return withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0 }
-    } || errno == EAGAIN  // Somebody listens, but has more connections waiting than it takes.
+    let descriptor = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | flags, 0)
+    let size = socklen_t(MemoryLayout<sockaddr_un>.size)
+    let status = withUnsafePointer(to: &address) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(descriptor, $0, size) }
+    }
+    if status == 0 { return descriptor }
+    let failure = errno
+    close(descriptor)
+    errno = failure
+    return nil
   }
 }

@@ -59,19 +59,22 @@ struct ContextDirectory {
 
   /// - Throws: `notFound`; `unauthenticated` when it has run out.
   func context(_ name: String) async throws(WarrenError) -> AdminContext {
+    if try sshContext(name) != nil {
+      throw WarrenError(.failedPrecondition, "context \(name) uses SSH, and has no certificate; name another context")
+    }
     do throws(WarrenError) { return try await AdminContext.imported(try bytes(name), now: .now) } catch {
       throw WarrenError(error.code, "context \(name): \(error.message)")
     }
   }
 
-  private func bytes(_ name: String) throws(WarrenError) -> [UInt8] {
+  func bytes(_ name: String) throws(WarrenError) -> [UInt8] {
     try Self.check(name)
     if let bytes = try PrivateFile(file(name)).read() { return bytes }
     let known = names.isEmpty ? "none was imported" : "there are \(names.joined(separator: ", "))"
     throw WarrenError(.notFound, "there is no context \(name); \(known); import one: warren context import \(name) FILE")
   }
 
-  private func prepare() throws(WarrenError) {
+  func prepare() throws(WarrenError) {
     var made = ""
     for part in contexts.split(separator: "/") {
       made += "/\(part)"
@@ -81,7 +84,7 @@ struct ContextDirectory {
     }
   }
 
-  private static func check(_ name: String) throws(WarrenError) {
+  static func check(_ name: String) throws(WarrenError) {
     let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
     guard isPlain, !name.isEmpty, name.utf8.count <= 63, !name.hasPrefix("."), name != none else {
       throw WarrenError(

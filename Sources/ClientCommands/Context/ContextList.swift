@@ -20,6 +20,10 @@ struct ContextList: AsyncParsableCommand {
     var rows: [ContextRow] = []
     for name in directory.names {
       let isCurrent = name == directory.current
+      if let context = try? directory.sshContext(name) {
+        rows.append(ContextRow(name, isCurrent: isCurrent, context))
+        continue
+      }
       do throws(WarrenError) { rows.append(ContextRow(name, isCurrent: isCurrent, try await directory.context(name))) } catch {
         rows.append(ContextRow(name, isCurrent: isCurrent, problem: error))
       }
@@ -44,6 +48,16 @@ struct ContextRow: ListDisplayable {
       "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent), "cluster": .init(stringValue: context.cluster.rawValue),
       "managers": .init(listValue: .with { $0.values = context.addresses.map { .init(stringValue: $0) } }),
       "expiresAt": .init(stringValue: expiry), "certificate": .init(stringValue: context.serial),
+    ]
+  }
+
+  init(_ name: String, isCurrent: Bool, _ context: SSHContext) {
+    identifier = name
+    cells = [name, isCurrent ? "yes" : "no", context.cluster ?? "-", context.ssh.joined(separator: ","), "-", "-"]
+    payload = [
+      "name": .init(stringValue: name), "inUse": .init(boolValue: isCurrent),
+      "cluster": .init(stringValue: context.cluster ?? ""),
+      "managers": .init(listValue: .with { $0.values = context.ssh.map { .init(stringValue: $0) } }),
     ]
   }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterSecurity
+import ClusterTLS
 import CommandKit
 import ProgramSupport
 import Synchronization
@@ -11,30 +12,35 @@ enum ClusterTarget: Sendable {
   case sockets([String])
   /// Managers elsewhere, with the certificate that is shown to them.
   case managers([String], NodeCredentials)
-}
+  /// The sockets of managers elsewhere.
+  case ssh([SSHDestination])
 
-extension GlobalOptions {
   /// What was given with the command counts before what the environment says, and that before the context in use.
-  func target() async throws -> ClusterTarget {
+  /// - Returns: also the name of the context that says where the managers are, if one does.
+  static func find(
+    socket: String? = nil, manager: String? = nil, context: String?
+  ) async throws -> (target: ClusterTarget, context: String?) {
     let environment = Environment.process
-    if let socket { return .sockets([socket]) }
+    if let socket { return (.sockets([socket]), nil) }
     let named = context ?? environment["WARREN_CONTEXT"]
-    if let manager { return try await target(at: manager, named) }
-    if let context { return try await target(of: context) }
-    if let socket = environment["WARREN_SOCKET"] { return .sockets([socket]) }
-    if let manager = environment["WARREN_MANAGER"] { return try await target(at: manager, named) }
-    if let chosen = named ?? (try? ContextDirectory())?.current { return try await target(of: chosen) }
-    return .sockets([DaemonSocket.defaultPath])
+    if let manager { return (try await target(at: manager, named), nil) }
+    if let context { return (try await target(of: context), context) }
+    if let socket = environment["WARREN_SOCKET"] { return (.sockets([socket]), nil) }
+    if let manager = environment["WARREN_MANAGER"] { return (try await target(at: manager, named), nil) }
+    if let chosen = named ?? (try? ContextDirectory())?.current { return (try await target(of: chosen), chosen) }
+    return (.sockets([DaemonSocket.defaultPath]), nil)
   }
 
-  private func target(of context: String) async throws -> ClusterTarget {
+  private static func target(of context: String) async throws -> ClusterTarget {
     if context == ContextDirectory.none { return .sockets([DaemonSocket.defaultPath]) }
+    if let known = try ContextDirectory().sshContext(context) { return .ssh(known.managers) }
     let known = try await ContextDirectory().contextInUse(context)
     return .managers(known.addresses, known.credentials)
   }
 
-  /// A daemon on this machine is reached by its socket; others with the certificate of a context.
-  private func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
+  /// A daemon on this machine is reached by its socket; others through SSH, or with the certificate of a context.
+  private static func target(at addresses: String, _ named: String?) async throws -> ClusterTarget {
+    if addresses.hasPrefix(SSHDestination.scheme) { return .ssh(try SSHDestination.list(addresses)) }
     let directory = try? ContextDirectory()
     if named == nil, let sockets = try? DaemonSocket.find(addresses) { return .sockets(sockets) }
     guard let directory, let name = named ?? directory.current, name != ContextDirectory.none else {
@@ -45,6 +51,30 @@ extension GlobalOptions {
     }
     let list = addresses.fields(separator: ",").map(String.init)
     return .managers(list, try await directory.contextInUse(name).credentials)
+  }
+
+  /// Runs `body` with a connection to the cluster.
+  func withClient<Result: Sendable>(
+    patience: Duration = .seconds(2), mayBeStale: Bool = false, _ body: (WarrenClient) async throws -> Result
+  ) async throws -> Result {
+    switch self {
+    case .sockets(let sockets):
+      guard let socket = sockets.count == 1 ? sockets[0] : sockets.first(where: DaemonSocket.isServed) else {
+        throw WarrenError(
+          .unavailable,
+          "no manager answers; tried \(sockets.joined(separator: ", ")); start one, or name another with --manager")
+      }
+      return try await WarrenClient.connected(to: socket, patience: patience, mayBeStale: mayBeStale, body)
+    case .managers(let addresses, let credentials):
+      let tls = ManagerTLS(CurrentCredentials(credentials), now: { .now })
+      return try await WarrenClient.connected(
+        to: ManagerReach(addresses), tls: tls, patience: patience, mayBeStale: mayBeStale, body)
+    case .ssh(let destinations):
+      return try await SSHTunnel.open(to: destinations) { socket in
+        // A new connection needs a new login.
+        try await WarrenClient.connected(to: socket, patience: max(patience, .seconds(10)), mayBeStale: mayBeStale, body)
+      }
+    }
   }
 }
 

@@ -11,7 +11,7 @@ struct GlobalOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "API address of a manager, several separated by commas; one on this host is reached by its socket (also WARREN_MANAGER).",
+      "API address or ssh://USER@HOST of a manager, several separated by commas (also WARREN_MANAGER).",
       valueName: "host:port"))
   var manager: String?
 
