@@ -18,6 +18,7 @@ let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .rele
 // For generated messages, which check each field of their storage as they copy or write it.
 let uncheckedAccess: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 let packedRelocations = ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"]
+let packaging = ["control", "postinst", "postrm", "prerm", "warren.service"]
 let dashboardAssets = [
   "index.html", "icon.svg", "style.css", "actions.js", "app.js", "charts.js", "dom.js", "lists.js", "logs.js", "network.js",
   "overview.js", "services.js", "state.js", "widgets.js",
@@ -283,15 +284,15 @@ let package = Package(
       ],
       small),
     // It must not depend on the daemon's targets: see TargetDependencyTests.
-    library(
-      "ClientCommands",
-      [
+    .target(
+      name: "ClientCommands",
+      dependencies: [
         "ClusterModel", "ClusterSecurity", "ClusterTLS", "CommandKit", "Dashboard", "HTTPServing", "Listeners",
         "FileCopy", "Manifests", "OCI", "ProgramSupport", "WarrenAPI", "WarrenProto",
         .argumentParser, .crypto, .grpc, .hummingbird, .lifecycle, .logging, .nioConcurrency, .nioCore, .protobuf,
         .subprocess, .systemPackage,
       ],
-      small),
+      resources: packaging.map { .embedInCode("Machines/Packaging/\($0)") }, swiftSettings: settings + small),
     library(
       "NodeCommands",
       [
@@ -359,9 +360,7 @@ let package = Package(
       exclude: ["Golden"]),
     tests("HealthProbesTests", ["HealthProbes", "CLinux", "ClusterModel", .nioConcurrency, .nioCore, .nioHPACK, .nioHTTP2, .nioPosix]),
     tests("HostNetworkTests", ["HostNetwork", "ClusterModel", "SimulationEngine", "TestKit"]),
-    tests(
-      "DashboardTests",
-      ["Dashboard", "ClusterModel", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
+    tests("DashboardTests", ["Dashboard", "WarrenAPI", "WarrenProto", .httpTypes, .hummingbird, .nioCore, .protobuf]),
     tests("DockerAPITests", ["DockerAPI", "ClusterModel"]),
     tests("ClusterDNSTests", ["ClusterDNS", "ClusterModel", "TestKit"]),
     tests(

@@ -17,7 +17,10 @@ package enum ClientCommandSet {
 
   /// Subcommands of `warren cluster`.
   package static var cluster: [any ParsableCommand.Type] {
-    [ClusterInfo.self, ClusterJoinToken.self, ClusterRotateCA.self, ClusterBackup.self]
+    [
+      ClusterCreate.self, ClusterUpgrade.self, ClusterInfo.self, ClusterJoinToken.self, ClusterRotateCA.self,
+      ClusterBackup.self,
+    ]
   }
 
   package static var version: any ParsableCommand.Type { VersionCommand.self }

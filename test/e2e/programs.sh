@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Other projects' programs for the tests. They are unpacked under .build/programs once, and never installed.
 
-# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|ssh|sshd: prints its path.
+# program traefik2|traefik3|actionlint|docker-compose|prometheus|pebble|docker|rclone|ssh|sshd|sudo: prints its path.
 program() (
   set -e
   root=$(realpath -m "$E2E/../../.build/programs")

@@ -42,21 +42,8 @@ struct ClusterBackup: AsyncParsableCommand {
     try format.print(shown, id: file, text: Self.text(backup, file, size: target.size))
   }
 
-  /// - Returns: what has come, without its state.
   private func receive(_ take: @escaping @Sendable ([UInt8]) throws -> Void) async throws -> Backup {
-    let reader = Mutex(BackupReader("what came from the manager", keepsState: false))
-    return try await options.withClient { client in
-      try await client.stream { stub in
-        try await stub.backupCluster(.init(), options: options.streamOptions) { response in
-          for try await message in response.messages {
-            let piece = Array(message.data)
-            try reader.withLock { try $0.add(piece) }
-            try take(piece)
-          }
-        }
-      }
-      return try reader.withLock { try $0.finish() }
-    }
+    try await options.withClient { try await $0.backUpCluster(options.streamOptions, take) }
   }
 
   static func text(_ backup: Backup, _ file: String, size: Int) -> String {
@@ -71,5 +58,24 @@ struct ClusterBackup: AsyncParsableCommand {
     To restore it, on a new machine: warren cluster restore \(file)
 
     """
+  }
+}
+
+extension WarrenClient {
+  /// - Returns: what has come, without its state.
+  func backUpCluster(
+    _ options: CallOptions, _ take: @escaping @Sendable ([UInt8]) throws -> Void
+  ) async throws -> Backup {
+    let reader = Mutex(BackupReader("what came from the manager", keepsState: false))
+    try await stream { stub in
+      try await stub.backupCluster(.init(), options: options) { response in
+        for try await message in response.messages {
+          let piece = Array(message.data)
+          try reader.withLock { try $0.add(piece) }
+          try take(piece)
+        }
+      }
+    }
+    return try reader.withLock { try $0.finish() }
   }
 }

@@ -26,6 +26,10 @@ struct MembershipWait {
     try await holds { try await client.node(node).memberID == 0 }
   }
 
+  func isReady(_ node: String) async throws -> Bool {
+    try await holds { try await client.node(node).statusWord == "ready" }
+  }
+
   func votes(_ node: String) async throws -> Bool {
     try await holds {
       try await client.call { try await $0.getClusterInfo(.init()) }.servers.contains { $0.id == node && $0.suffrage == .voter }

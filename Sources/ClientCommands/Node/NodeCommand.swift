@@ -7,6 +7,6 @@ struct NodeCommand: AsyncParsableCommand {
     discussion: example("warren node list", "warren node drain edge-3"),
     subcommands: [
       NodeList.self, NodeInspect.self, NodeDrain.self, NodeActivate.self, NodeLabel.self, NodePromote.self, NodeDemote.self, NodeRemove.self,
-      NodeRebalance.self,
+      NodeRebalance.self, NodeAdd.self,
     ])
 }

@@ -4,7 +4,7 @@ import WarrenAPI
 import WarrenProto
 
 struct NodeRow: ListDisplayable {
-  static let header = ["ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "RUNTIME", "MESSAGE"]
+  static let header = ["ID", "ROLE", "STATUS", "CPU", "MEMORY", "AVAILABILITY", "VERSION", "RUNTIME", "MESSAGE"]
   static let emptyText = "No nodes found"
 
   let node: Warren_V1_Node
@@ -15,7 +15,8 @@ struct NodeRow: ListDisplayable {
     let runtime = node.description_p.runtimeVersion
     return [
       node.id, node.roleWords, node.statusWord, CPUCount.text(resources.nanoCpus), ByteCount.text(resources.memoryBytes),
-      node.availability == .drain ? "drain" : "active", runtime.orDash, node.explanation,
+      node.availability == .drain ? "drain" : "active", node.description_p.warrenVersion.orDash, runtime.orDash,
+      node.explanation,
     ]
   }
 }

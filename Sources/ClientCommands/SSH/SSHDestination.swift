@@ -59,7 +59,8 @@ struct SSHDestination: Hashable, Sendable, CustomStringConvertible {
   ///   - what: for the error: `install Warren`.
   @discardableResult
   func run(_ script: String, input: some InputProtocol = .none, to what: String) async throws -> String {
-    let asRoot = #"S=; [ "$(id -u)" = 0 ] || S="sudo -n"; exec $S flock -o -w 1800 /run sh -c "$0""#
+    // sudo drops SSH_CONNECTION, so the script gets it as $1.
+    let asRoot = #"S=; [ "$(id -u)" = 0 ] || S="sudo -n"; exec $S flock -o -w 1800 /run sh -c "$0" sh "$SSH_CONNECTION""#
     let preamble = """
       set -eu
       export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

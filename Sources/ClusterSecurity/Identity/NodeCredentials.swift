@@ -59,6 +59,12 @@ extension NodeCredentials {
         sealedKey: Data(sealed).base64EncodedString()))
   }
 
+  /// Whom the file names, without its key. Nil if it cannot be read.
+  package static func claimedIdentity(inFile bytes: [UInt8]) -> NodeIdentity? {
+    let file = try? JSONDecoder().decode(File.self, from: Data(bytes))
+    return file.flatMap { try? [Certificate](pem: $0.chain).first?.claimedIdentity }
+  }
+
   package init(file bytes: [UInt8], sealedWith keys: SealingKeyring) throws(WarrenError) {
     let file: File
     let certificates: (chain: [Certificate], roots: [Certificate], links: [Certificate])

@@ -1,0 +1,137 @@
+import ArgumentParser
+import ClusterModel
+import CommandKit
+import ProgramSupport
+import WarrenAPI
+import WarrenProto
+
+struct ClusterUpgrade: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "upgrade", abstract: "Upgrade the nodes through SSH, one at a time.",
+    discussion: example(
+      "warren cluster upgrade --package warren_0.4.0_amd64.deb", "warren cluster upgrade me@m1 me@m2 me@m3",
+      note: "It first backs up the cluster's state. Containers keep running. If it is interrupted, run it again."))
+
+  @Argument(help: "How SSH reaches nodes that the context does not know (default: at their addresses).")
+  var machines: [String] = []
+  @Option(
+    help: ArgumentHelp("Debian package to install, one for each architecture (default: this program).", valueName: "file"),
+    completion: .file())
+  var package: [String] = []
+  @Flag(help: "Also install it on nodes that run its version.") var reinstall = false
+  @OptionGroup var confirmation: Confirmation
+  @OptionGroup var options: GlobalOptions
+
+  func run() async throws {
+    let packages = try WarrenPackage.choices(from: package)
+    let given = try machines.map { try SSHDestination($0) }
+    let (target, name) = try await ClusterTarget.find(
+      socket: options.socket, manager: options.manager, context: options.context)
+    var context = name.flatMap { try? ContextDirectory().sshContext($0) }
+    if context == nil, case .ssh(let managers) = target { context = SSHContext(ssh: managers.map(\.url)) }
+    try await target.withClient(patience: .seconds(10)) { [context] client in
+      let start = try await look(client)
+      let outdated = start.nodes.filter { reinstall || $0.description.warrenVersion != packages.version }
+      if let newer = outdated.first(where: { packages[0].isOlder(than: $0.description.warrenVersion) }) {
+        throw SetupPlan.refusal("node \(newer.id) runs a newer version than \(packages.version)", "check --package")
+      }
+      if let obstacle = start.obstacle { throw SetupPlan.refusal(obstacle, "mend that first; see: warren status") }
+      if outdated.isEmpty { return Terminal.line("✓ Every node runs Warren \(packages.version)") }
+      let cluster = ClusterID(start.info.clusterID)
+      let found = try await ClusterMachines.find(outdated, of: cluster, given: given, context: context)
+      var pending: [NodeID: (machine: SSHDestination, package: WarrenPackage)] = [:]
+      for node in start.order(of: Set(outdated.map(\.id))) {
+        guard let machine = found[node.id] else { continue }
+        try machine.requireSupported()
+        pending[node.id] = (machine.destination, try packages.fitting(machine))
+        Terminal.safeLine("\(node.id) (\(machine.destination)): \(node.description.warrenVersion) → \(packages.version)")
+      }
+      try confirmation.require("Upgrade \(counted(pending.count, "node"))?")
+      let backup = try await backUp(cluster, before: packages.version, client)
+      var current = start
+      while let node = current.order(of: Set(pending.keys)).first, let step = pending.removeValue(forKey: node.id) {
+        do {
+          current = try await upgrade(node, on: step.machine, with: step.package, from: current, client)
+        } catch let error as WarrenError {
+          throw WarrenError(error.code, "the upgrade stopped at \(node.id); \(error.message); \(ways(node, backup))")
+        }
+      }
+      Terminal.line("✓ Every node runs Warren \(packages.version)")
+    }
+  }
+
+  private func upgrade(
+    _ node: ClusterNode, on machine: SSHDestination, with package: WarrenPackage, from before: UpgradeProgress,
+    _ client: WarrenClient
+  ) async throws -> UpgradeProgress {
+    Terminal.note("Upgrading \(node.id)")
+    let running = try await tasks(on: node, client).filter { $0.status.state == .running }
+    try await package.install(on: machine)
+    // The package only warns if the daemon does not start.
+    try await machine.run(
+      "systemctl is-active --quiet warren.service || { echo 'its daemon is not running' >&2; exit 1; }",
+      to: "restart Warren")
+    let after = try await awaitHealth(of: node.id, version: package.version, client)
+    if let failover = after.failovers(since: before).first { throw WarrenError(.failedPrecondition, failover) }
+    let now = Dictionary(try await tasks(on: node, client).map { ($0.id, $0.status) }) { $1 }
+    for task in running where now[task.id].map({ $0.attempt != task.status.attempt }) == true {
+      Terminal.warn("\(task.serviceName) has restarted on \(node.id) meanwhile; see: warren task inspect \(task.id)")
+    }
+    Terminal.safeLine("✓ Node upgraded: \(node.id)")
+    return after
+  }
+
+  /// The cluster must look healthy for some seconds: a restarted node counts as ready until it is missed, and the
+  /// leases of standbys need a renewal before the next node restarts.
+  private func awaitHealth(of id: NodeID, version: String, _ client: WarrenClient) async throws -> UpgradeProgress {
+    let deadline = ContinuousClock.now + (options.timeout ?? .seconds(180))
+    var healthySince = ContinuousClock.now
+    while true {
+      var obstacle: String?
+      do {
+        let progress = try await look(client)
+        let node = progress.nodes.first { $0.id == id }
+        obstacle = node?.description.warrenVersion == version ? progress.obstacle : "it does not report \(version)"
+        // Only a node with a session can answer this.
+        if obstacle == nil, node?.isWorker == true { _ = try await client.images(on: id.rawValue, options.callOptions) }
+        if obstacle == nil, .now - healthySince > .seconds(5) { return progress }
+      } catch let error as WarrenError { obstacle = error.message }
+      if let obstacle {
+        if .now > deadline { throw WarrenError(.deadlineExceeded, obstacle) }
+        healthySince = .now
+      }
+      try await Task.sleep(for: .seconds(1))
+    }
+  }
+
+  private func look(_ client: WarrenClient) async throws -> UpgradeProgress {
+    let info = try await client.call { try await $0.getClusterInfo(.init(), options: options.callOptions) }
+    return UpgradeProgress(
+      nodes: try await client.clusterNodes(options.callOptions), info: info,
+      volumes: try await client.allVolumes(paths: true, options.callOptions).volumes)
+  }
+
+  private func tasks(on node: ClusterNode, _ client: WarrenClient) async throws -> [Warren_V1_Task] {
+    try await client.allTasks(service: "", node: node.id.rawValue, currentOnly: true, options.callOptions)
+  }
+
+  /// A repeated run keeps the earlier file, which is the one that the old version can restore.
+  private func backUp(_ cluster: ClusterID, before version: String, _ client: WarrenClient) async throws -> String {
+    let directory = try ContextDirectory()
+    try directory.prepare()
+    let time = TimeText.wholeSeconds(TimeText.now()).filter { $0 != ":" && $0 != "-" }
+    let path = "\(directory.path)/\(cluster)-before-\(version)-\(time).backup"
+    let file = try NewFile(path)
+    defer { file.discard() }
+    _ = try await client.backUpCluster(options.streamOptions) { try file.write($0) }
+    try file.finish()
+    Terminal.safeLine("✓ Backup written: \(path); it holds the cluster's keys, so delete it when you are sure")
+    return path
+  }
+
+  private func ways(_ node: ClusterNode, _ backup: String) -> String {
+    "see 'journalctl -u warren' there; to go on, mend it and run this command again; to go back, install "
+      + "\(node.description.warrenVersion) on the upgraded nodes, and if all managers were upgraded, "
+      + "restore \(backup) (see \"Going back\" in the upgrade guide)"
+  }
+}

@@ -1,0 +1,50 @@
+import ClusterModel
+import ClusterSecurity
+import WarrenAPI
+
+/// Finds the way to each node of a cluster by SSH. A machine counts only if it has that node's certificate.
+enum ClusterMachines {
+  /// - Parameters:
+  ///   - given: must all be nodes of the cluster.
+  ///   - fallback: its user is tried at the address of each node that is left.
+  static func find(
+    _ nodes: [ClusterNode], of cluster: ClusterID, given: [SSHDestination] = [], context: SSHContext?,
+    fallback: SSHDestination? = nil
+  ) async throws -> [NodeID: Machine] {
+    var found: [NodeID: Machine] = [:]
+    var reasons: [String] = []
+    for destination in given {
+      let machine = try await Machine.inspect(destination)
+      guard let identity = machine.identity, identity.cluster == cluster else {
+        throw SetupPlan.refusal("\(destination) is not a node of cluster \(cluster)", "leave it out")
+      }
+      found[identity.node] = machine
+    }
+    var tried = Set(given)
+    let user = (given + (context?.managers ?? []) + [fallback]).lazy.compactMap { $0?.user }.first
+    for node in nodes {
+      let byAddress = node.reachableAddress.map { (user.map { "\($0)@" } ?? "") + $0 }
+      let urls = [context?.machines[node.id.rawValue]].compactMap(\.self) + (context?.ssh ?? []) + [byAddress].compactMap(\.self)
+      for destination in urls.compactMap({ try? SSHDestination($0) })
+      where found[node.id] == nil && tried.insert(destination).inserted {
+        do {
+          let machine = try await Machine.inspect(destination)
+          if let identity = machine.identity, identity.cluster == cluster { found[identity.node] = machine }
+        } catch let error as WarrenError { reasons.append(error.message) }
+      }
+    }
+    let missing = nodes.map(\.id.rawValue).filter { found[NodeID($0)] == nil }
+    if missing.isEmpty { return found }
+    throw WarrenError(
+      .unavailable,
+      "SSH does not reach \(missing.joined(separator: ", ")); nothing was changed\(reasons.first.map { "; \($0)" } ?? "")")
+  }
+}
+
+extension ClusterNode {
+  /// The one that it advertises, or else its first.
+  var reachableAddress: String? {
+    let advertised = apiAddress.lastIndex(of: ":").map { String(apiAddress[..<$0]) }
+    return advertised.flatMap { IPv4Address($0)?.description } ?? description.underlay?.addresses.first ?? advertised
+  }
+}

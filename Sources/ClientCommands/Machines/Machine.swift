@@ -1,0 +1,86 @@
+import ClusterModel
+import ClusterSecurity
+import FoundationEssentials
+import ProgramSupport
+
+/// What a machine says of itself over SSH.
+struct Machine: Sendable {
+  /// It needs nothing that a minimal Debian lacks, and changes nothing.
+  private static let probe = #"""
+    . /etc/os-release
+    echo "system=$ID ${ID_LIKE:-}"
+    echo "hostname=$(uname -n)"
+    echo "boot=$(cat /proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net)"
+    echo "architecture=$(dpkg --print-architecture 2>/dev/null)"
+    echo "connection=$1"
+    echo "addresses=$(hostname -I)"
+    echo "route=$(ip -4 route show default 2>/dev/null | sed -n 's/.* src \([0-9.]*\).*/\1/p' | head -1)"
+    echo "program=$(command -v warren)"
+    echo "version=$(warren --version 2>/dev/null | cut -d' ' -f2)"
+    echo "package=$(dpkg-query -W -f '${db:Status-Status}' warren 2>/dev/null)"
+    [ ! -d /run/systemd/system ] || echo "unit=$(systemctl is-active warren.service)"
+    data=$(sed -n 's/.*--data-dir \([^ ]*\).*/\1/p' /etc/systemd/system/warren.service.d/detach.conf 2>/dev/null || true)
+    data=${data:-/var/lib/warren}
+    [ ! -e "$data/raft" ] || echo state=yes
+    [ ! -e "$data/security/identity" ] || echo "identity=$(base64 -w0 "$data/security/identity")"
+    """#
+
+  let destination: SSHDestination
+  private let facts: [String: String]
+
+  init(_ destination: SSHDestination, report: String) {
+    self.destination = destination
+    facts = Dictionary(report.split(separator: "\n").map { String($0).keyAndValue }) { $1 }
+  }
+
+  static func inspect(_ destination: SSHDestination) async throws -> Machine {
+    Machine(destination, report: try await destination.run(probe, to: "inspect the machine"))
+  }
+
+  var hostname: String { facts["hostname"] ?? "" }
+  var architecture: String { facts["architecture"] ?? "" }
+  /// Equal for two names of one machine.
+  var fingerprint: String { facts["boot"] ?? "" }
+  var isRunning: Bool { facts["unit"] == "active" }
+  /// Nil unless Warren is installed completely.
+  var version: String? {
+    guard let version = facts["version"], !version.isEmpty else { return nil }
+    return ["", "installed", "not-installed", "config-files"].contains(facts["package"]) ? version : nil
+  }
+
+  /// The node that it is. Its key stays sealed.
+  var identity: NodeIdentity? {
+    facts["identity"].flatMap { Data(base64Encoded: $0) }.flatMap { NodeCredentials.claimedIdentity(inFile: Array($0)) }
+  }
+
+  /// Whether it is a node, also if it does not say of which cluster.
+  var isOccupied: Bool { facts["identity"] != nil || facts["state"] != nil }
+
+  /// The IPv4 address that other nodes dial: that in `network`, or else the one at which SSH has arrived.
+  func address(in network: IPv4Subnet?) throws(WarrenError) -> IPv4Address {
+    let own = (facts["addresses"] ?? "").split(separator: " ").compactMap { IPv4Address($0) }
+    let login = facts["connection"]?.split(separator: " ").dropFirst(2).first.flatMap { IPv4Address($0) }
+    let preferred = [login, facts["route"].flatMap { IPv4Address($0) }].compactMap(\.self).filter(own.contains)
+    if let address = (preferred + own).first(where: { network?.contains($0) ?? true }) { return address }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(destination) has no IPv4 address\(network.map { " in \($0)" } ?? ""); nothing was changed; check --network")
+  }
+
+  func requireSupported() throws(WarrenError) {
+    let systems = facts["system"]?.split(separator: " ") ?? []
+    if systems.contains("debian") || systems.contains("ubuntu"), facts["unit"] != nil { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(destination) does not run Debian or Ubuntu with systemd; nothing was changed; install Warren there by hand")
+  }
+
+  /// A package would not replace a program that comes earlier in the search path.
+  func requirePackaged() throws(WarrenError) {
+    guard let program = facts["program"], !["", "/usr/bin/warren"].contains(program) else { return }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(destination) has Warren in \(program), which is not from the package; nothing was changed; "
+        + "upgrade it as it was installed, or remove it and its unit")
+  }
+}

@@ -1,0 +1,96 @@
+import ClusterModel
+import CommandKit
+import FoundationEssentials
+import Subprocess
+import SwiftProtobuf
+import WarrenAPI
+import WarrenProto
+
+/// The steps that make a node of a machine. Each finds out whether it is still needed, so any can be repeated.
+///
+/// They run only commands that release 0.3.0 has too.
+enum NodeSetup {
+  private struct DoctorCheck: Decodable {
+    var name: String
+    var outcome: String
+    var detail: String
+    var fix: String
+  }
+
+  /// Installs and checks all machines at once.
+  static func prepare(_ nodes: [PlannedNode]) async throws {
+    let failures = await withTaskGroup(of: (any Error)?.self) { group in
+      for node in nodes {
+        group.addTask {
+          do { try await prepare(node) } catch { return error }
+          return nil
+        }
+      }
+      return await group.reduce(into: [any Error]()) { if let error = $1 { $0.append(error) } }
+    }
+    for failure in failures.dropFirst() { Terminal.safeNote("error: \(WarrenError.message(of: failure))") }
+    if let failure = failures.first { throw failure }
+  }
+
+  private static func prepare(_ node: PlannedNode) async throws {
+    let machine = node.machine.destination
+    if let package = node.package {
+      Terminal.note("Installing Warren \(package.version) on \(node.id)")
+      try await package.install(on: machine)
+    }
+    let report = try await machine.run("warren doctor -o json || [ $? = 1 ]", to: "run warren doctor")
+    guard let checks = try? JSONDecoder().decode([DoctorCheck].self, from: Data(report.utf8)) else {
+      throw WarrenError(.failedPrecondition, "warren doctor gives no report on \(machine); run it there")
+    }
+    // `NodeFirewalls` tries these ports from the other machines.
+    for check in checks where check.outcome == "warning" && !["cluster ports", "mesh"].contains(check.name) {
+      Terminal.warn("\(node.id): \(check.name): \(check.detail); \(check.fix)")
+    }
+    let failed = checks.filter { $0.outcome == "failure" }.map { "\($0.name): \($0.detail) (\($0.fix))" }
+    if failed.isEmpty { return Terminal.safeLine("✓ Machine checked: \(node.id)") }
+    throw WarrenError(.failedPrecondition, "\(machine) cannot be a node; \(failed.joined(separator: "; "))")
+  }
+
+  static func initialize(_ node: PlannedNode) async throws {
+    if node.machine.isRunning { return }
+    let command = "warren cluster init --detach \(identityFlags(of: node))"
+    try await node.machine.destination.run(command, to: "start the cluster")
+    Terminal.safeLine("✓ Cluster started: \(node.id)")
+  }
+
+  /// Returns when the node is ready, and as a manager votes.
+  /// - Parameter members: those that SSH reaches, for the check of the ports.
+  static func join(_ node: PlannedNode, members: [PlannedNode], _ client: WarrenClient) async throws {
+    let known = try await client.clusterNodes(.defaults)
+    if !node.machine.isRunning || !known.contains(where: { $0.id == node.id }) {
+      try await NodeFirewalls.check(node, against: members)
+      let request = Warren_V1_GenerateJoinTokenRequest.with {
+        $0.role = node.isManager ? .manager : .worker
+        $0.ttl = Duration.seconds(1800).wire
+      }
+      let token = try await client.call { try await $0.generateJoinToken(request) }.token
+      let managers = known.filter { $0.isManager && $0.id != node.id }.map(\.apiAddress).joined(separator: ",")
+      let verb = node.isManager ? "manager join --leader" : "worker start --manager"
+      try await node.machine.destination.run(
+        "warren \(verb) \(managers.shellQuoted) --token-file - --detach \(identityFlags(of: node))",
+        input: .string(token + "\n"), to: "join the cluster")
+    }
+    let wait = MembershipWait(client: client, patience: .seconds(120))
+    guard try await wait.isReady(node.id.rawValue), try await node.isManager ? wait.votes(node.id.rawValue) : true else {
+      throw WarrenError(
+        .deadlineExceeded, "node \(node.id) has joined, but is not ready; see 'journalctl -u warren' on it")
+    }
+    Terminal.safeLine("✓ \(node.isManager ? "Manager" : "Worker") joined: \(node.id)")
+  }
+
+  private static func identityFlags(of node: PlannedNode) -> String {
+    "--node-id \(node.id.rawValue.shellQuoted)" + (node.isManager ? " --advertise-addr \(node.address)" : "")
+  }
+
+  /// Says that nothing is lost when a step fails.
+  static func resumable(_ steps: () async throws -> Void) async throws {
+    do { try await steps() } catch let error as WarrenError where !error.message.contains("this command again") {
+      throw WarrenError(error.code, "\(error.message); run this command again to go on")
+    }
+  }
+}

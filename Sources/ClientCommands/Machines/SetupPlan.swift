@@ -1,0 +1,86 @@
+import ClusterModel
+import ClusterSecurity
+import CommandKit
+
+/// A machine, and the node that it is or becomes.
+struct PlannedNode: Sendable {
+  let machine: Machine
+  let id: NodeID
+  let address: IPv4Address
+  let isManager: Bool
+  /// Nil if the machine has a version that will do.
+  var package: WarrenPackage?
+
+  var name: String { "\(id) (\(address))" }
+}
+
+/// What `cluster create` and `node add` do to each machine, or why they touch none. Pure.
+struct SetupPlan {
+  private(set) var nodes: [PlannedNode] = []
+
+  /// An even number of managers survives no more failures than one fewer.
+  static func managerCount(among machines: Int) -> Int { machines >= 5 ? 5 : machines >= 3 ? 3 : 1 }
+
+  /// - Parameters:
+  ///   - managers: how many of the first machines become managers.
+  ///   - cluster: the one that machines may belong to already.
+  ///   - id: for a single machine, in place of its host name.
+  init(
+    _ machines: [Machine], managers: Int, cluster: ClusterID?, packages: [WarrenPackage], network: IPv4Subnet?,
+    id: NodeID? = nil
+  ) throws(WarrenError) {
+    for (index, machine) in machines.enumerated() {
+      try machine.requireSupported()
+      if let twin = nodes.first(where: { $0.machine.fingerprint == machine.fingerprint }) {
+        throw Self.refusal("\(twin.machine.destination) and \(machine.destination) are one machine", "name it once")
+      }
+      if machine.isOccupied, cluster == nil || machine.identity.map({ $0.cluster != cluster }) ?? (index > 0) {
+        let owner = machine.identity.map { "node \($0.node) of cluster \($0.cluster)" } ?? "a node of another cluster"
+        throw Self.refusal("\(machine.destination) is \(owner)", "choose another machine, or run 'warren reset' there")
+      }
+      var node = PlannedNode(
+        machine: machine, id: try machine.identity?.node ?? id ?? Self.name(for: machine, among: machines),
+        address: try machine.address(in: network), isManager: machine.identity.map { $0.role == .manager } ?? (index < managers))
+      // A new version for a node is `cluster upgrade`'s work.
+      if machine.version == nil || machine.version != packages.version && !machine.isOccupied {
+        node.package = try packages.fitting(machine)
+      }
+      if let other = nodes.first(where: { $0.id == node.id || $0.address == node.address }) {
+        throw Self.refusal(
+          "\(other.machine.destination) and \(machine.destination) would both be \(other.id == node.id ? "\(node.id)" : "\(node.address)")",
+          "give them different host names, and choose their addresses with --network")
+      }
+      nodes.append(node)
+    }
+  }
+
+  /// Cloned machines often share a host name. They are then named as the user has named them.
+  private static func name(for machine: Machine, among all: [Machine]) throws(WarrenError) -> NodeID {
+    let isUnique = all.count { $0.hostname == machine.hostname } == 1 && machine.hostname != "localhost"
+    let port = machine.destination.port.map { "-\($0)" } ?? ""
+    let names = (isUnique ? [machine.hostname] : []) + [machine.destination.host + port]
+    if let name = names.first(where: { $0.isName(upTo: 63) }) { return NodeID(name) }
+    throw refusal("\(machine.destination) has no host name of its own", "give it one with hostnamectl")
+  }
+
+  static func refusal(_ what: String, _ remedy: String) -> WarrenError {
+    WarrenError(.failedPrecondition, "\(what); nothing was changed; \(remedy)")
+  }
+
+  struct Row: ListDisplayable {
+    static let header = ["MACHINE", "NODE", "ROLE", "ADDRESS", "STEPS"]
+    static let emptyText = "No machines"
+    let node: PlannedNode
+
+    var identifier: String { node.id.rawValue }
+
+    var cells: [String] {
+      let install = node.package.map { "install Warren \($0.version), " } ?? ""
+      let start = node.machine.isOccupied ? node.machine.isRunning ? "check" : "check, resume" : "check, start"
+      return [
+        "\(node.machine.destination)", identifier, node.isManager ? "manager,worker" : "worker", "\(node.address)",
+        install + start,
+      ]
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import ClusterModel
+import WarrenAPI
+import WarrenProto
+
+/// Decides from one look at the cluster which node is upgraded next, and whether that is safe yet. Pure.
+struct UpgradeProgress {
+  var nodes: [ClusterNode]
+  var info: Warren_V1_GetClusterInfoResponse
+  var volumes: [Warren_V1_Volume] = []
+
+  /// The managers that follow, then the leader, then the workers. The lead then changes hands only once.
+  func order(of pending: Set<NodeID>) -> [ClusterNode] {
+    func rank(_ node: ClusterNode) -> Int { node.id.rawValue == info.leaderID ? 1 : node.isManager ? 0 : 2 }
+    return nodes.filter { pending.contains($0.id) }.sorted { (rank($0), $0.id) < (rank($1), $1.id) }
+  }
+
+  /// Why no node may restart now; nil when all are healthy.
+  var obstacle: String? {
+    if let node = nodes.first(where: { $0.state != .ready || !$0.runtimeProblem.isEmpty }) {
+      return "node \(node.id) is \(node.state == .ready ? "degraded: \(node.runtimeProblem)" : "down")"
+    }
+    // A busy cluster is always a few entries ahead of its followers.
+    if let server = info.servers.first(where: { !$0.healthy || $0.lag > 100 }) {
+      return "manager \(server.id) \(server.healthy ? "is catching up" : "does not answer")"
+    }
+    return volumes.first { $0.standbyStatus.state == "promoting" }.map { "volume \($0.name) is failing over" }
+  }
+
+  /// What has happened to the application since `earlier`, which an upgrade must not cause.
+  func failovers(since earlier: UpgradeProgress) -> [String] {
+    let before = Dictionary(earlier.volumes.map { ($0.id, $0.standbyStatus.lastFailover) }) { $1 }
+    return volumes.filter { $0.standbyStatus.hasLastFailover && $0.standbyStatus.lastFailover != before[$0.id] }
+      .map { "volume \($0.name) has failed over" }
+  }
+}

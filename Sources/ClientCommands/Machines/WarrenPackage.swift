@@ -1,0 +1,104 @@
+import ClusterModel
+import Foundation
+import ProgramSupport
+import Subprocess
+import SystemPackage
+
+/// What is installed on a machine: a Debian package, or this program, of which the machine makes one.
+struct WarrenPackage: Equatable, Sendable {
+  private static let directory = "/var/cache/warren"
+
+  let version: String
+  let architecture: String
+  /// Nil for this program.
+  let file: String?
+
+  static var thisProgram: WarrenPackage {
+    #if arch(x86_64)
+      WarrenPackage(version: WarrenVersion.current, architecture: "amd64", file: nil)
+    #else
+      WarrenPackage(version: WarrenVersion.current, architecture: "arm64", file: nil)
+    #endif
+  }
+
+  /// One for each architecture, all of one version. This program stands in for a missing one of its own version.
+  ///
+  /// They are known by their names, because the client may have no dpkg. The machine checks their content.
+  static func choices(from files: [String]) throws(WarrenError) -> [WarrenPackage] {
+    let packages = try files.map { file throws(WarrenError) in
+      guard FileManager.default.isReadableFile(atPath: file) else {
+        throw WarrenError(.notFound, "the package \(file) cannot be read; nothing was changed; check --package")
+      }
+      guard let match = file.firstMatch(of: /(?:^|\/)warren_([0-9][\w.+~-]*?)_([a-z0-9]+)\.deb$/) else {
+        throw .invalid("\(file) is not a package of Warren", "its name is not warren_VERSION_ARCH.deb", "check --package")
+      }
+      return WarrenPackage(version: String(match.1), architecture: String(match.2), file: file)
+    }
+    guard Set(packages.map(\.version)).count <= 1 else {
+      throw .invalid("the packages have different versions", "a cluster runs one", "check --package")
+    }
+    return packages + (packages.allSatisfy { $0.version == thisProgram.version } ? [thisProgram] : [])
+  }
+
+  func isOlder(than other: String) -> Bool { version.compare(other, options: .numeric) == .orderedAscending }
+
+  /// apt installs what it depends on. The package restarts a daemon that runs.
+  func install(on machine: SSHDestination) async throws {
+    let source = try FileDescriptor.open(FilePath(file ?? "/proc/self/exe"), .readOnly, options: .closeOnExec)
+    defer { try? source.close() }
+    let size = try source.seek(offset: 0, from: .end)
+    try source.seek(offset: 0, from: .start)
+    let script = """
+      rm -rf \(Self.directory); mkdir -p \(Self.directory); cd \(Self.directory)
+      trap 'rm -rf \(Self.directory)' EXIT
+      cat >upload
+      [ "$(stat -c %s upload)" = \(size) ] || { echo 'the upload was cut off' >&2; exit 1; }
+      \(file == nil ? packagingScript : "mv upload warren.deb")
+      found=$(dpkg-deb --show --showformat '${Package} ${Version} ${Architecture}' warren.deb)
+      [ "$found" = \("warren \(version) \(architecture)".shellQuoted) ] || { echo "the file holds $found" >&2; exit 1; }
+      export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+      # Into a file, so that a lost connection does not end dpkg half-way.
+      {
+        dpkg --configure -a || true
+        apt-get -q update || true
+        apt-get -qy -o DPkg::Lock::Timeout=600 --no-remove --reinstall install ./warren.deb
+      } >log 2>&1 </dev/null || { tail -n 3 log >&2; exit 1; }
+      """
+    try await machine.run(
+      script, input: .fileDescriptor(source, closeAfterSpawningProcess: false), to: "install Warren \(version)")
+  }
+
+  /// The package of `make package`, without its manual page, completions and examples.
+  private var packagingScript: String {
+    let values = [
+      "@PREFIX@": "/usr", "@VERSION@": version, "@ARCHITECTURE@": architecture, "@SIZE@": "0",
+      "@MAINTAINER@": "Warren <root@localhost>",
+    ]
+    let files = [
+      ("DEBIAN/control", "644", PackageResources.control), ("DEBIAN/postinst", "755", PackageResources.postinst),
+      ("DEBIAN/prerm", "755", PackageResources.prerm), ("DEBIAN/postrm", "755", PackageResources.postrm),
+      ("lib/systemd/system/warren.service", "644", PackageResources.warren_service),
+    ]
+    let writes = files.map { path, mode, bytes in
+      let text = values.reduce(String(decoding: bytes, as: UTF8.self)) { $0.replacing($1.key, with: $1.value) }
+      return "printf %s \(text.shellQuoted) >file; install -D -m \(mode) file root/\(path)"
+    }
+    let build = [
+      "install -D -m 755 upload root/usr/bin/warren", "rm upload", "dpkg-deb -Znone --build root warren.deb >/dev/null",
+    ]
+    return (["umask 022"] + writes + build).joined(separator: "\n")
+  }
+}
+
+extension [WarrenPackage] {
+  var version: String { first?.version ?? "" }
+
+  func fitting(_ machine: Machine) throws(WarrenError) -> WarrenPackage {
+    try machine.requirePackaged()
+    if let package = first(where: { $0.architecture == machine.architecture }) { return package }
+    throw WarrenError(
+      .failedPrecondition,
+      "\(machine.destination) has the architecture \(machine.architecture); nothing was changed; "
+        + "add --package warren_\(version)_\(machine.architecture).deb")
+  }
+}

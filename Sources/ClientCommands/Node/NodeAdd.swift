@@ -1,0 +1,96 @@
+import ArgumentParser
+import ClusterModel
+import ClusterSecurity
+import CommandKit
+import WarrenAPI
+import WarrenProto
+
+struct NodeAdd: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "add", abstract: "Install Warren on a machine through SSH, and join it to the cluster.",
+    discussion: example(
+      "warren node add me@d", "warren node add me@e --manager", note: "If it is interrupted, run it again."))
+
+  @Argument(help: "A machine with Debian or Ubuntu, as [USER@]HOST[:PORT]. The user is root or has 'sudo -n'.")
+  var machine: String
+  @Flag(help: "Make it a manager.") var manager = false
+  @Option(help: ArgumentHelp("Its name in the cluster (default: its host name).", valueName: "id")) var nodeID: String?
+  @Option(help: ArgumentHelp("The cluster's context (also WARREN_CONTEXT).", valueName: "name")) var context: String?
+  @OptionGroup var setup: SetupOptions
+
+  func validate() throws {
+    if nodeID?.isName(upTo: 63) == false { throw ValidationError("--node-id takes letters, digits, '-', '_' and '.'") }
+  }
+
+  func run() async throws {
+    let destination = try SSHDestination(machine)
+    let packages = try WarrenPackage.choices(from: setup.package)
+    let (target, name) = try await ClusterTarget.find(context: context)
+    let known = name.flatMap { try? ContextDirectory().sshContext($0) }
+    let added = try await target.withClient(patience: .seconds(30)) { client in
+      let cluster = ClusterID(try await client.call { try await $0.getClusterInfo(.init()) }.clusterID)
+      let nodes = try await client.clusterNodes(.defaults)
+      let plan = try SetupPlan(
+        [try await Machine.inspect(destination)], managers: manager ? 1 : 0, cluster: cluster, packages: packages,
+        network: setup.network, id: nodeID.map { NodeID($0) })
+      let node = plan.nodes[0]
+      try check(node, among: nodes, version: packages.version)
+      let others = nodes.filter { $0.id != node.id && (setup.openFirewall || $0.isManager && $0.state == .ready) }
+      let members = try await members(others, of: cluster, known, destination)
+      try setup.confirm(plan, "Add \(node.id) to cluster \(name ?? cluster.rawValue)?")
+      try await NodeSetup.resumable {
+        try await NodeSetup.prepare([node])
+        if setup.openFirewall {
+          try await NodeFirewalls.open(node, to: members)
+          for member in members { try await NodeFirewalls.open(member, to: [node]) }
+        }
+        try await NodeSetup.join(node, members: members, client)
+        if nodes.contains(where: { $0.id != node.id }) { try await NodeFirewalls.checkMesh(of: [node.id], client) }
+      }
+      return node
+    }
+    guard let name, var known else { return }
+    known.machines[added.id.rawValue] = destination.url
+    if added.isManager, !known.ssh.contains(destination.url) { known.ssh.append(destination.url) }
+    try ContextDirectory().keep(known, as: name)
+  }
+
+  private func check(_ node: PlannedNode, among nodes: [ClusterNode], version: String) throws {
+    if node.machine.identity != nil {
+      if manager, !node.isManager {
+        throw SetupPlan.refusal("\(node.id) is a worker of this cluster", "run: warren node promote \(node.id)")
+      }
+      return
+    }
+    if node.machine.isOccupied, !nodes.contains(where: { $0.id == node.id }) {
+      throw SetupPlan.refusal("\(node.machine.destination) has the state of a cluster", "run 'warren reset' there")
+    }
+    // A join that was cut off leaves a node that has never run.
+    if nodes.contains(where: { $0.id == node.id && !$0.description.runtimeVersion.isEmpty }) {
+      throw SetupPlan.refusal("the cluster has a node \(node.id) already", "name this one with --node-id")
+    }
+    let versions = Set(nodes.filter(\.isManager).map(\.description.warrenVersion))
+    if !versions.contains(version) {
+      let running = versions.sorted().joined(separator: " and ")
+      throw SetupPlan.refusal(
+        "the managers run Warren \(running), not \(version)", "give that version with --package, or upgrade them first")
+    }
+  }
+
+  /// Without --open-firewall they are needed only to name a blocked port, so the join goes on without them.
+  private func members(
+    _ nodes: [ClusterNode], of cluster: ClusterID, _ known: SSHContext?, _ fallback: SSHDestination
+  ) async throws -> [PlannedNode] {
+    guard setup.openFirewall || known != nil else { return [] }
+    let machines: [NodeID: Machine]
+    do {
+      machines = try await ClusterMachines.find(nodes, of: cluster, context: known, fallback: fallback)
+    } catch  where !setup.openFirewall { return [] }
+    return try nodes.compactMap { node in
+      guard let machine = machines[node.id] else { return nil }
+      let advertised = node.isManager ? node.reachableAddress.flatMap { IPv4Address($0) } : nil
+      let address = try advertised ?? machine.address(in: setup.network)
+      return PlannedNode(machine: machine, id: node.id, address: address, isManager: node.isManager)
+    }
+  }
+}
