@@ -70,6 +70,10 @@ package struct ServiceSpec: Hashable, Sendable {
   package var schedule: JobSchedule?
   /// The names under which the ingress publishes it. A change restarts no task.
   package var https: [HTTPSName] = []
+  /// Names that it serves on port 80, without a certificate.
+  package var http: [HTTPSName] = []
+  /// The ingress speaks HTTP/2 without TLS to its containers.
+  package var usesGRPC = false
   /// For the data that it writes, by mount target or `BackupPolicy.everyTarget`. A change restarts no task.
   package var backups: [String: BackupPolicy] = [:]
   /// By mount target. A change restarts no task.

@@ -81,6 +81,7 @@ extension ServiceSpec {
   package var requiredFeatureLevel: FeatureLevel {
     if standbys.values.contains(where: { $0.bandwidth != nil }) { return .verification }
     if backups.values.contains(where: { !$0.verify.isEmpty }) { return .verification }
+    if !http.isEmpty || usesGRPC || https.contains(where: { !$0.host.contains(".") }) { return .verification }
     if !https.isEmpty { return .availability }
     if !standbys.isEmpty { return .availability }
     if !backups.isEmpty { return .safeguards }

@@ -53,7 +53,7 @@ struct ServiceLimits {
   private static var freeRules: [Rule] {
     let service: [Rule] = [
       .free(\.mode), .free(\.update), .free(\.rollback), .free(\.schedule), .free(\.startsAfter),
-      .free(\.startsAfterCompletion), .free(\.startsAfterStart),
+      .free(\.startsAfterCompletion), .free(\.startsAfterStart), .free(\.usesGRPC),
     ]
     let task: [Rule] = [
       .free(\.task.limits), .free(\.task.reservations), .free(\.task.restart), .free(\.task.pidsLimit),
@@ -97,13 +97,15 @@ struct ServiceLimits {
       let added = new.first { path in !old.contains { ($0.nodeID, $0.source) == (path.nodeID, path.source) } }
       return added.map { "volumes: \($0.source)" }
     }
+    func names(_ field: WritableKeyPath<ServiceSpec, [HTTPSName]>, _ key: String) -> Rule {
+      Rule(field) { old, new in
+        new.first { name in !old.contains { $0.host == name.host } }.map { "x-warren.\(key): \($0.host)" }
+      }
+    }
     return [
       Rule(\.labels, proxyLabel), Rule(\.task.container.labels, proxyLabel), Rule(\.task.ports, addedPort),
       Rule(\.task.container.options.livePaths, addedLivePath),
-      Rule(\.https) { old, new in
-        let added = new.first { name in !old.contains { $0.host == name.host } }
-        return added.map { "x-warren.https: \($0.host)" }
-      },
+      names(\.https, "https"), names(\.http, "http"),
       Rule(\.task.network) { $1 == .host ? "network_mode: host" : nil },
       Rule(\.task.networkOf) { $1.isEmpty || $0 == $1 ? nil : "network_mode: service:\($1)" },
       Rule(\.task.container.options.oomScoreAdjust) { $1 >= min($0, 0) ? nil : "oom_score_adj" },

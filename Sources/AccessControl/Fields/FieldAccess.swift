@@ -130,7 +130,7 @@ enum FieldAccess {
     ImportVolumeRequest: name node_id -replace -now strip_components chunk end
     ImportVolumeResponse: volume notes
     IngressHost: name service port from_labels certificate_expires_at problem
-    IngressSettings: email acme_server acme_ca image constraints address
+    IngressSettings: email acme_server acme_ca image constraints address trusted_proxies
     JobSchedule: expression time_zone timeout
     LifecycleHook: ~command user working_directory =env privileged
     ListAlertsRequest: page
@@ -213,7 +213,7 @@ enum FieldAccess {
     ServiceLogsRequest: service task follow tail since
     ServiceRevision: number task made_at
     ServiceSpec: name ~labels replicated global task update rollback starts_after starts_after_completion
-      starts_after_start schedule https backups standbys
+      starts_after_start schedule https http grpc backups standbys
     ServiceTally: running desired updated
     SignalTaskRequest: task signal
     Stack: name meta members borrowed deploys deleting pruned_images failed_deploys disowned -sealed_files files_deploy

@@ -30,6 +30,12 @@ struct IngressEnable: AsyncParsableCommand {
   @Option(help: ArgumentHelp("A free address of the LAN, held by one node whose proxy is ready.", valueName: "ipv4"))
   var address: String?
   @Flag(help: "Remove the floating address.") var noAddress = false
+  @Option(
+    help: ArgumentHelp(
+      "A CDN, tunnel or proxy that may set a client's address and scheme (repeatable). Replaces earlier ones.",
+      valueName: "cidr"))
+  var trustedProxy: [String] = []
+  @Flag(help: "Trust no proxy.") var noTrustedProxies = false
   @OptionGroup var waiting: WaitOptions
   @OptionGroup var options: GlobalOptions
   @OptionGroup var format: OutputOptions
@@ -37,12 +43,17 @@ struct IngressEnable: AsyncParsableCommand {
   func validate() throws {
     if noConstraints, !constraint.isEmpty { throw ValidationError("give --constraint or --no-constraints, not both") }
     if noAddress, address != nil { throw ValidationError("give --address or --no-address, not both") }
+    if noTrustedProxies, !trustedProxy.isEmpty {
+      throw ValidationError("give --trusted-proxy or --no-trusted-proxies, not both")
+    }
   }
 
   func run() async throws {
     let request = try request()
     try await options.withClient { client in
-      if !waiting.detach { try await client.require(.verification, options.callOptions) }
+      if !waiting.detach || noTrustedProxies || !trustedProxy.isEmpty {
+        try await client.require(.verification, options.callOptions)
+      }
       let before = try await client.ingress(options.callOptions)
       let response = try await client.call(needing: .availability) {
         try await $0.enableIngress(request, options: options.callOptions)
@@ -74,6 +85,8 @@ struct IngressEnable: AsyncParsableCommand {
     if noAddress { request.address = "" }
     request.constraints = constraint
     request.clearConstraints_p = noConstraints
+    request.trustedProxies = trustedProxy
+    request.clearTrustedProxies_p = noTrustedProxies
     return request
   }
 
@@ -96,6 +109,9 @@ struct IngressEnable: AsyncParsableCommand {
       "  Image: \(settings.image)",
       "  Nodes: \(settings.constraints.isEmpty ? "all" : settings.constraints.joined(separator: ", "))",
     ]
+    if !settings.trustedProxies.isEmpty {
+      lines.append("  Trusted proxies: \(settings.trustedProxies.joined(separator: ", "))")
+    }
     if settings.hasAddress { lines.append("  Address: \(settings.address.ip)" + (holder.map { " on \($0)" } ?? "")) }
     return SafeText.lines(lines.joined(separator: "\n") + "\n")
   }

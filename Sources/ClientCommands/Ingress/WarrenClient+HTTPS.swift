@@ -9,11 +9,13 @@ extension WarrenClient {
   /// - Parameter findings: those that were shown already.
   func noteHTTPS(of services: [Warren_V1_Service], after findings: [Finding], _ options: CallOptions) async {
     let warned = findings.filter { $0.kind == .notPublished }.map(\.object.name)
-    let names = Set(services.filter { !$0.spec.https.isEmpty }.map(\.spec.name)).subtracting(warned)
+    let published = services.map(\.spec).filter { !$0.https.isEmpty || !$0.http.isEmpty }
+    let names = Set(published.map(\.name)).subtracting(warned)
     // The deploy has succeeded, also if this call fails.
     guard !names.isEmpty, let hosts = try? await ingress(options).hosts else { return }
     for host in hosts where names.contains(host.service) && !host.problem.isEmpty {
-      Terminal.safeNote("note: https://\(host.name): \(host.problem)")
+      let scheme = published.contains { $0.https.contains { $0.host == host.name } } ? "https" : "http"
+      Terminal.safeNote("note: \(scheme)://\(host.name): \(host.problem)")
     }
   }
 }

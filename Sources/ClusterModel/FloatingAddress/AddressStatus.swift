@@ -9,6 +9,8 @@ package struct AddressStatus: Hashable, Sendable {
     case otherNetwork
     case keepalivedMissing
     case failed
+    /// It leaves the address to a holder whose VRRP it does not hear.
+    case cutOff
   }
 
   package var ip: IPv4Address

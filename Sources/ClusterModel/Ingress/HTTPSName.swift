@@ -39,21 +39,36 @@ package struct HTTPSName: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ServiceSpec {
+  /// Its `https` and its `http`.
+  package var publishedNames: [HTTPSName] { https + http }
+
   func validateHTTPS() throws(WarrenError) {
-    if https.isEmpty { return }
-    let what = "https of service \(name) is not valid"
-    if https.count > HTTPSName.mostPerService {
-      throw .invalid(what, "it has \(https.count) names", "use at most \(HTTPSName.mostPerService), or a wildcard")
+    if usesGRPC, publishedNames.isEmpty {
+      throw .invalid("grpc of service \(name) has no effect", "it has no host name", "add https, or remove grpc")
+    }
+    if !http.isEmpty, labels.keys.contains(where: { $0.lowercased().hasPrefix("traefik.http.routers.") }) {
+      throw .invalid(
+        "http of service \(name) is not valid", "it would bypass the routers in its labels", "use https, or remove those")
+    }
+    try validate(https, as: "https")
+    try validate(http, as: "http")
+  }
+
+  private func validate(_ names: [HTTPSName], as key: String) throws(WarrenError) {
+    if names.isEmpty { return }
+    let what = "\(key) of service \(name) is not valid"
+    if names.count > HTTPSName.mostPerService {
+      throw .invalid(what, "it has \(names.count) names", "use at most \(HTTPSName.mostPerService), or a wildcard")
     }
     var seen: Set<String> = []
-    for host in https.map(\.host) {
+    for host in names.map(\.host) {
       let normalized = try HostName.normalized(host)
       if normalized != host { throw .invalid(what, "\(host.quoted) is not normalized", "write \(normalized)") }
       if !seen.insert(host).inserted { throw .invalid(what, "it has \(host) twice", "give each name once") }
     }
-    if schedule != nil { throw .invalid(what, "a scheduled job takes no connections", "remove https or the schedule") }
+    if schedule != nil { throw .invalid(what, "a scheduled job takes no connections", "remove \(key) or the schedule") }
     if task.network == .none, task.networkOf.isEmpty {
-      throw .invalid(what, "the service has no network", "remove https, or give the service a network")
+      throw .invalid(what, "the service has no network", "remove \(key), or give the service a network")
     }
   }
 }

@@ -2,13 +2,15 @@
 package enum IngressProxy {
   package static let stack = "warren-ingress"
   package static let service = "warren-ingress_proxy"
-  package static let defaultImage = "traefik:v3.7"
+  package static let defaultImage = "traefik:v3.7.1"
   /// The user and group id that it runs as.
   package static let user: UInt32 = 65532
   /// Where its node mounts its routes, its certificates and its Docker API socket.
   package static let directory = "/run/warren-ingress"
   /// Answers 200 on port 80, for any host name, while the proxy has its configuration and is not stopping.
   package static let healthPath = "/.well-known/warren/health"
+  /// The proxy asks its daemon here for the verdict of `AddressFitness`, which its health URL passes on to others.
+  package static let fitnessPath = "/.well-known/warren/fitness"
   /// It forwards ACME challenges to this port of its own loopback interface.
   package static let challengePort: UInt16 = 8402
   /// The argument that makes Traefik read its node's files.

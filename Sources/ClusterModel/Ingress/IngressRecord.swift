@@ -5,6 +5,8 @@ package enum IngressRecord: Hashable, Sendable, Identifiable {
   /// The thumbprint of the ACME account's key (RFC 7638), with which the node answers challenges.
   case account(thumbprint: String)
   case address(AddressPlan)
+  /// Other nodes may run the proxy too, so a load balancer has a choice.
+  case peers
 
   package var id: String {
     switch self {
@@ -12,6 +14,7 @@ package enum IngressRecord: Hashable, Sendable, Identifiable {
     case .certificate(let certificate): "certificate/\(certificate.id)"
     case .account: "account"
     case .address: "address"
+    case .peers: "peers"
     }
   }
 }
@@ -23,6 +26,11 @@ package struct IngressRoute: Hashable, Sendable, Identifiable {
   package var virtualIP: IPv4Address
   /// Port 0 means that the port is not known, and the proxy answers 503.
   package var hosts: [HTTPSName] = []
+  /// Served on port 80.
+  package var plainHosts: [HTTPSName] = []
+  package var usesGRPC = false
+  /// Port 80 serves the requests that a trusted proxy has received over HTTPS.
+  package var isBehindProxy = false
   /// Its Traefik labels, adapted to the ingress.
   package var labels: [String: String] = [:]
 

@@ -11,6 +11,8 @@ package struct IngressSettings: Hashable, Sendable {
   /// The proxy's image and constraints at the last `enable`. Its service may have been updated since.
   package var image = IngressProxy.defaultImage
   package var constraints: [String] = []
+  /// Networks whose requests may set a client's address and scheme. The proxy's arguments hold them.
+  package var trustedProxies: [String] = []
   package var address: FloatingAddress?
   package var unknown = UnknownFields()
 

@@ -58,12 +58,22 @@ package struct Keepalived: VRRPHost {
     }
     if heldAddress != nil { try await Tool.check("ip", ["-4", "address", "flush", "label", links.floatingLabel]) }
     try? FileManager.default.removeItem(atPath: directory)
+    mark(isFit: false)
+  }
+
+  package func mark(isFit: Bool) {
+    guard isFit else { return _ = unlink(fitMark) }
+    let file = open(fitMark, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+    futimens(file, nil)
+    close(file)
   }
 
   package func resolve(_ ip: IPv4Address, on lan: LANInterface) async throws -> String? {
     try await lan.resolve(ip, clock: clock)
   }
 
+  /// Outside the directory, which the user of keepalived's scripts cannot enter.
+  private var fitMark: String { "\(directory).fit" }
   private var configurationFile: String { "\(directory)/keepalived.conf" }
   private var instanceFile: String { "\(directory)/instance.json" }
   /// The package's prerm script reads it too.
@@ -78,7 +88,7 @@ package struct Keepalived: VRRPHost {
   }
 
   private func write(_ instance: VRRPInstance) throws {
-    let text = instance.configuration(label: links.floatingLabel)
+    let text = instance.configuration(label: links.floatingLabel, fitMark: fitMark)
     try Data(text.utf8).write(to: URL(filePath: configurationFile), options: .atomic)
     try JSONEncoder().encode(instance).write(to: URL(filePath: instanceFile), options: .atomic)
   }

@@ -15,6 +15,8 @@ package protocol VRRPHost: Sendable {
   func reload(_ instance: VRRPInstance) throws
   /// Hands the address over, and removes what a killed process has left.
   func stop() async throws
+  /// Raises the priority for `AddressFitness.lifetime`, or ends that.
+  func mark(isFit: Bool)
   /// The MAC address that answers ARP for the address.
   func resolve(_ ip: IPv4Address, on lan: LANInterface) async throws -> String?
 }

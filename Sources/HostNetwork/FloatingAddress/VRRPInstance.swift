@@ -8,6 +8,9 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   package let interface: String
   package let source: IPv4Address
   package let peers: [IPv4Address]
+  /// A holder that may have a rival which it does not hear sends no gratuitous ARP, so that clients follow the rival.
+  /// Optional, because earlier releases stored none.
+  package var isQuiet: Bool?
 
   package init(_ plan: AddressPlan, on lan: LANInterface) {
     ip = plan.ip
@@ -20,7 +23,10 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
   var routerID: UInt32 { 128 + ip.rawValue % 127 }
 
   /// Backups with equal priorities would all take the address at the same moment.
-  var priority: Int { max(1, 250 - min(20, max(1, 200 / (peers.count + 1))) * peers.count { $0 < source }) }
+  var rank: Int {
+    let step = max(1, AddressFitness.highestRank / (peers.count + 1))
+    return max(1, AddressFitness.highestRank - step * peers.count { $0 < source })
+  }
 
   /// Needs neither the daemon nor its binary. It has no character that keepalived's parser would expand.
   /// It accepts what the proxy's readiness check does, so that no update that succeeds takes the address away.
@@ -29,7 +35,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
     + " && grep -q -e ^HTTP/1...2 -e ^HTTP/1...3 <&3"
 
   /// See keepalived.conf(5). The address is a /32, so the kernel does not choose it as the source of a connection.
-  func configuration(label: String) -> String {
+  /// - Parameter fitMark: a file that the daemon keeps touching while the node is fit.
+  func configuration(label: String, fitMark: String) -> String {
     // Without a peer keepalived would use multicast. What it sends to the address that it holds stays on this machine.
     let targets = peers.isEmpty ? [ip] : peers
     return """
@@ -41,7 +48,7 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
         vrrp_priority -10
         dynamic_interfaces
         vrrp_higher_prio_send_advert true
-        vrrp_garp_master_refresh 10
+        vrrp_garp_master_refresh \(isQuiet == true ? 0 : 5)
       }
       vrrp_script proxy {
         script "/bin/bash -c '\(Self.check)'"
@@ -51,12 +58,25 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
         rise 1
         init_fail
       }
+      vrrp_script fit {
+        script "/bin/bash -c 'find \(fitMark) -newermt -\(AddressFitness.lifetime.components.seconds)seconds | grep -q .'"
+        interval 1
+        timeout 3
+        fall 2
+        weight \(AddressFitness.fitWeight)
+      }
+      vrrp_script holder {
+        script "/bin/bash -c 'ip -4 address show label \(label) | grep -q .'"
+        interval 1
+        timeout 3
+        fall 2
+        weight \(AddressFitness.holderWeight)
+      }
       vrrp_instance warren {
         state BACKUP
-        nopreempt
         interface \(interface)
         virtual_router_id \(routerID)
-        priority \(priority)
+        priority \(rank)
         advert_int 1
         unicast_src_ip \(source)
         check_unicast_src
@@ -68,6 +88,8 @@ package struct VRRPInstance: Codable, Equatable, Sendable {
         }
         track_script {
           proxy
+          fit
+          holder
         }
       }
 

@@ -89,6 +89,18 @@ package struct ServiceRouter: Sendable {
       range: range.subnet, blocks: own.blocks, subnets: range.subnets(of: peers.values), virtualIPs: Set(virtualIPs))
   }
 
+  package func reach(hasSession: Bool) -> AddressFitness.Reach {
+    func isUsable(_ endpoint: TaskEndpoint) -> Bool {
+      let known = health[endpoint.node] ?? PeerHealth()
+      return !known.isSilent && known.confirms(endpoint)
+    }
+    let lost = byService.values.count { endpoints in
+      endpoints.values.contains { $0.state == .serving } && !endpoints.values.contains(where: isUsable)
+    }
+    let silent = wantedPeers.count { health[$0]?.isSilent == true }
+    return .init(hasSession: hasSession, peers: wantedPeers.count, silentPeers: silent, lostServices: lost)
+  }
+
   package func knows(_ task: TaskID) -> Bool { byNode[node]?[task] != nil }
 
   /// - Parameter isComplete: every record that is not among the updated ones is removed.

@@ -56,6 +56,7 @@ extension PublishedService {
   fileprivate var namedHosts: [IngressHost] {
     names.map { entry in
       var host = IngressHost(name: entry.host, service: name, port: entry.port)
+      host.needsCertificate = service.spec.https.contains { $0.host == entry.host }
       if entry.port == 0, let portProblem { host.problem = "\(portProblem); write \(entry.host):PORT" }
       return host
     }

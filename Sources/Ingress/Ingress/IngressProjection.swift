@@ -19,9 +19,14 @@ package struct IngressProjection {
     }
     proxyNodes = view.ingressNodes
     nodes = proxyNodes.union(eligible.map(\.id))
-    shared =
-      published.compactMap(\.route).map(IngressRecord.route)
-      + CertificateQueries.certificateRecords(sealer: sealer, in: view)
+    let isBehindProxy = view.ingressSettings?.trustedProxies.isEmpty == false
+    for var route in published.compactMap(\.route) {
+      route.isBehindProxy = isBehindProxy
+      shared.append(.route(route))
+    }
+    shared += CertificateQueries.certificateRecords(sealer: sealer, in: view)
+    // An older worker would not know the record.
+    if eligible.count > 1, nodes.allSatisfy({ view.featureLevel(of: $0) >= .verification }) { shared.append(.peers) }
   }
 
   package func records(of node: NodeID, in view: StoreView) -> [IngressRecord] {
@@ -44,5 +49,7 @@ extension StoreChange {
 }
 
 extension ServiceSpec {
-  var mayBePublished: Bool { !https.isEmpty || labels.keys.contains { $0.lowercased() == "traefik.enable" } }
+  var mayBePublished: Bool {
+    !publishedNames.isEmpty || labels.keys.contains { $0.lowercased() == "traefik.enable" }
+  }
 }

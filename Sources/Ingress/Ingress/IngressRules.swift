@@ -15,7 +15,9 @@ package enum IngressRules {
     let before = transaction.base.publishedServices
     for service in changed {
       let old = before.first { $0.service.id == service.service.id }
-      if old?.service.spec.https != service.service.spec.https || old?.portProblem == nil { try service.requirePort() }
+      if old?.service.spec.publishedNames != service.service.spec.publishedNames || old?.portProblem == nil {
+        try service.requirePort()
+      }
       try claim(service.claims.subtracting(old?.claims ?? []), for: service.name, among: published, in: &transaction)
     }
     let names = Set(changed.map(\.name))

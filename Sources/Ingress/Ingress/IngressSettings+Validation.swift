@@ -10,14 +10,27 @@ extension IngressSettings {
     }
     // lego names a directory after it.
     guard email.utf8.count <= 200, let match = email.wholeMatch(of: /[A-Za-z0-9_][A-Za-z0-9._%+'=-]*@([^*]+)/),
-      (try? HostName.normalized(String(match.1))) != nil
+      match.1.contains("."), (try? HostName.normalized(String(match.1))) != nil
     else { throw .invalid("email \(email.quoted) is not valid", "it is not NAME@DOMAIN", "give one plain address") }
+    for network in trustedProxies where trustedProxies.count > 200 || !Self.isNetwork(network) {
+      throw .invalid(
+        "trusted proxy \(network.quoted) is not valid", "it must be one of at most 200 addresses or networks",
+        "write it as 192.0.2.7, 198.51.100.0/24 or 2001:db8::/32")
+    }
     let url = URL(string: acmeServer, encodingInvalidCharacters: false)
     guard acmeServer.utf8.count <= 2048, url?.scheme == "https", url?.host()?.isEmpty == false, url?.user() == nil
     else {
       throw .invalid(
         "the ACME server is not valid", "it must be an https URL without a login",
         "give its directory, such as \(Self.defaultACMEServer)")
+    }
+  }
+
+  private static func isNetwork(_ text: String) -> Bool {
+    let parts = text.fields(separator: "/").map(String.init)
+    guard parts.count <= 2, IPAddressText.isValid(parts[0]), !text.contains("%") else { return false }
+    return parts.dropFirst().allSatisfy { length in
+      Int(length).map { "\($0)" == length && (0...(text.contains(":") ? 128 : 32)).contains($0) } ?? false
     }
   }
 

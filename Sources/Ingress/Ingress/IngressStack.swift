@@ -18,7 +18,7 @@ package struct IngressStack {
     "--entrypoints.websecure.http.tls=true",
     // The default ends an upload after 60 s.
     "--entrypoints.websecure.transport.respondingTimeouts.readTimeout=1h",
-    // A virtual IP picks a task for each connection. A reused one would stay with a task that is stopping or dead.
+    // For routes to a virtual IP, where a reused connection would stay with a task that is stopping or dead.
     "--serversTransport.maxIdleConnsPerHost=-1",
     "--serversTransport.forwardingTimeouts.dialTimeout=2s",
     "--providers.providersThrottleDuration=500ms",
@@ -58,6 +58,41 @@ package struct IngressStack {
     task.liveness = task.readiness
     spec = ServiceSpec(name: IngressProxy.service, mode: .global, task: task)
     spec.labels = Self.labels
+  }
+
+  static func trustedProxies(in arguments: [String]) -> [String] {
+    values(of: "--entrypoints.web.forwardedHeaders.trustedIPs", in: arguments)
+  }
+
+  /// The arguments, with these as the only networks that may set a client's address and scheme.
+  package static func arguments(_ arguments: [String], trusting networks: [String]) -> [String] {
+    ["web", "websecure"].reduce(arguments) { setting("--entrypoints.\($1).forwardedHeaders.trustedIPs", to: networks, in: $0) }
+  }
+
+  /// The proxy as it also serves IPv6, whose clients' addresses the node's relay passes on by the PROXY protocol.
+  package static func withIPv6(_ proxy: TaskSpec) -> TaskSpec {
+    var proxy = proxy
+    guard proxy.network == .bridge else { return proxy }
+    for entryPoint in ["web", "websecure"] {
+      let option = "--entrypoints.\(entryPoint).proxyProtocol.trustedIPs"
+      let trusted = (values(of: option, in: proxy.container.args) + [IngressProxy.relaySource]).distinct(by: \.self)
+      proxy.container.args = setting(option, to: trusted, in: proxy.container.args)
+    }
+    for index in proxy.ports.indices where proxy.ports[index].hostIP.isEmpty { proxy.ports[index].servesIPv6 = true }
+    return proxy
+  }
+
+  /// Traefik ignores the case of an option's name.
+  private static func values(of option: String, in arguments: [String]) -> [String] {
+    let given = arguments.map(\.keyAndValue).filter { $0.key.lowercased() == option.lowercased() }
+    return given.flatMap { $0.value.split(separator: ",").map(String.init) }
+  }
+
+  /// An option that has these values stays in its place, so that repeating a command replaces no task.
+  private static func setting(_ option: String, to values: [String], in arguments: [String]) -> [String] {
+    if self.values(of: option, in: arguments) == values { return arguments }
+    return arguments.filter { $0.keyAndValue.key.lowercased() != option.lowercased() }
+      + (values.isEmpty ? [] : ["\(option)=\(values.joined(separator: ","))"])
   }
 
   /// - Parameter deployed: nil for the file that `enable` would deploy.

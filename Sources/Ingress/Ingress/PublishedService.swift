@@ -51,19 +51,25 @@ struct PublishedService {
 
   var claims: Set<Claim> {
     let routers = labels?.routers.filter(\.isServed) ?? []
-    return Set(service.spec.https.map { Claim.host($0.host, condition: "") })
+    return Set(service.spec.publishedNames.map { Claim.host($0.host, condition: "") })
       .union(routers.flatMap { router in router.rule.hosts.map { .host($0, condition: router.rule.condition) } })
       .union(labels?.definitions.map(Claim.definition) ?? [])
       .union(labels?.middlewares.map { .middleware($0, options: labels?.options(ofMiddleware: $0) ?? "") } ?? [])
   }
 
-  /// Its `https`, with the evident port where it names none.
-  var names: [HTTPSName] { service.spec.https.map { $0.port > 0 ? $0 : .init(host: $0.host, port: evidentPort ?? 0) } }
+  /// Its `https` and `http`, with the evident port where they name none.
+  var names: [HTTPSName] { withPorts(service.spec.publishedNames) }
+
+  private func withPorts(_ names: [HTTPSName]) -> [HTTPSName] {
+    names.map { $0.port > 0 ? $0 : .init(host: $0.host, port: evidentPort ?? 0) }
+  }
 
   var route: IngressRoute? {
     guard let address = backend?.virtualIP else { return nil }
     var route = IngressRoute(id: service.id, name: name, virtualIP: address)
-    route.hosts = names
+    route.hosts = withPorts(service.spec.https)
+    route.plainHosts = withPorts(service.spec.http)
+    route.usesGRPC = service.spec.usesGRPC
     route.labels = labels?.adapted(for: service.id, port: labelPort) ?? [:]
     return route
   }

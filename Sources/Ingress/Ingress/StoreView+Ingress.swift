@@ -19,6 +19,7 @@ extension StoreView {
     guard let task = ingressProxy?.spec.task else { return settings }
     settings.image = task.container.image
     settings.constraints = task.placement.constraints
+    settings.trustedProxies = IngressStack.trustedProxies(in: task.container.args)
     return settings
   }
 
@@ -39,10 +40,11 @@ extension StoreView {
       let https = service.spec.https
       var labels = proxy == nil ? nil : TraefikLabels(service.spec.labels, https: https, entryPoints: entryPoints)
       if foreign[service.spec.name] != nil {
-        if https.isEmpty { return nil }
+        if service.spec.publishedNames.isEmpty { return nil }
         labels?.keepRouters(for: https)
       }
-      return labels == nil && https.isEmpty ? nil : PublishedService(service, labels: labels, in: self)
+      if labels == nil, service.spec.publishedNames.isEmpty { return nil }
+      return PublishedService(service, labels: labels, in: self)
     }.sorted(on: \.name)
   }
 

@@ -3,7 +3,7 @@ import ClusterModel
 extension ComposeService {
   /// The settings that Compose has no key for.
   private static let extensionFields =
-    ServiceField.schedule + [ServiceField.https] + ServiceField.health.filter { $0.name != "image-healthcheck" }
+    ServiceField.schedule + ServiceField.ingress + ServiceField.health.filter { $0.name != "image-healthcheck" }
 
   /// Reads `x-warren`, which Docker ignores. Its keys are written with underscores, as those of Compose are.
   mutating func readExtension(of service: DocumentValue) throws {

@@ -19,12 +19,19 @@ extension ServiceField {
     choice("endpoint-mode", "vip (the default), or dnsrr: its name resolves to its tasks' addresses.", ["vip": false, "dnsrr": true]) {
       $0.task.isRoundRobin = $1
     },
-    https,
-  ]
+  ] + ingress
 
-  static let https = list(
-    "https", "name[:port]", "Publish it through the ingress under this host name. The port is the container's.",
-    \.https, httpsName, identityName: "name", identity: \.host, parseIdentity: { try httpsName($0).host })
+  static let ingress = [
+    list(
+      "https", "name[:port]", "Publish it through the ingress under this host name. The port is the container's.",
+      \.https, httpsName, identityName: "name", identity: \.host, parseIdentity: { try httpsName($0).host }),
+    list(
+      "http", "name[:port]", "The same over plain HTTP, without a certificate.", \.http, httpsName,
+      identityName: "name", identity: \.host, parseIdentity: { try httpsName($0).host }),
+    choice("grpc", "true if the ingress must speak HTTP/2 to it, as gRPC needs.", ["false": false, "true": true]) {
+      $0.usesGRPC = $1
+    },
+  ]
 
   @Sendable private static func httpsName(_ text: String) throws -> HTTPSName {
     do { return try HTTPSName(text) } catch { throw ValueError(error.message) }

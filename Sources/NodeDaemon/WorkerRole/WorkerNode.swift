@@ -26,6 +26,7 @@ struct WorkerNode: Service {
   private let routing: ClusterRouting
   private let ownPorts: OwnPortReconciler
   private let address: AddressReconciler
+  private let ingress: IngressReconciler
   /// Held as long as this node runs.
   private let bridge: BridgeClaim?
 
@@ -83,7 +84,7 @@ struct WorkerNode: Service {
     }
     let warnings = TaskWarnings()
     let dockerRoutes = DockerRoutes(cluster: cluster, node: nodeID, version: WarrenVersion.current)
-    let ingress = IngressReconciler(
+    ingress = IngressReconciler(
       directory: network.configuration.runPath("ingress"), routes: dockerRoutes, now: { .now }, logger: logger)
     let catalog = CatalogReconciler(
       socket: KeptSocket(directory: network.configuration.runPath("docker")),
@@ -113,7 +114,8 @@ struct WorkerNode: Service {
     let replication = ReplicationReconciler(
       volumes: volumes, source: copies, peers: peers, logger: logger, isFenced: { await leases.isFenced($0) })
     address = AddressReconciler(host: Keepalived(network: network.configuration), logger: logger)
-    let challenges = ChallengeResponder(namespace: { [network] in network.namespacePath($0) }, logger: logger)
+    let challenges = ChallengeResponder(
+      namespace: { [network] in network.namespacePath($0) }, isFit: { [address] in await address.isFit }, logger: logger)
     let reconcilers = ReconcilerList(
       secrets: SecretReconciler(directory: "/run/warren/secrets/\(cluster)-\(nodeID)", logger: logger),
       images: ImageReconciler(runtime: runtime), leases: leases, volumes: volumes, copies: copies, backups: backups,
@@ -149,6 +151,8 @@ struct WorkerNode: Service {
       { await client.run() },
       { try await agent.run() },
       { for await _ in address.changes { await agent.reportEngine() } },
+      { for await _ in routing.backendChanges { await ingress.use(await routing.backends) } },
+      { await address.watch { await routing.reach(hasSession: await agent.isConnected) } },
       {
         for await _ in ownPorts.changes {
           await routing.retryMeshPorts()

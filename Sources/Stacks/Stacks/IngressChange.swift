@@ -29,6 +29,10 @@ package struct IngressChange: Sendable {
     if request.hasAddress { settings.address = address }
     if request.clearConstraints_p || !request.constraints.isEmpty { settings.constraints = [] }
     for text in request.constraints { settings.constraints.append(try Constraint(parsing: text).description) }
+    if request.clearTrustedProxies_p || !request.trustedProxies.isEmpty {
+      try view.require(.verification)
+      settings.trustedProxies = request.trustedProxies
+    }
     try settings.validate()
     return settings
   }
@@ -44,6 +48,10 @@ package struct IngressChange: Sendable {
     var spec = old?.spec ?? IngressStack().spec
     spec.task.container.image = settings.image
     spec.task.placement.constraints = settings.constraints
+    if settings.trustedProxies != view.ingressSettings?.trustedProxies ?? [] {
+      spec.task.container.args = IngressStack.arguments(spec.task.container.args, trusting: settings.trustedProxies)
+    }
+    if view.supports(.verification) { spec.task = IngressStack.withIPv6(spec.task) }
     try spec.validate()
     if old?.spec.task.placement != spec.task.placement { try Self.checkNodes(for: spec.task, in: view) }
     try IngressRules.setIngress(settings, in: &transaction)

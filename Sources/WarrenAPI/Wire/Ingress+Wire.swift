@@ -9,6 +9,7 @@ extension IngressSettings {
     acmeCA = wire.acmeCa
     image = wire.image
     constraints = wire.constraints
+    trustedProxies = wire.trustedProxies
     address = FloatingAddress(wire: wire.address)
     unknown = UnknownFields(of: wire)
   }
@@ -20,6 +21,7 @@ extension IngressSettings {
       $0.acmeCa = acmeCA
       $0.image = image
       $0.constraints = constraints
+      $0.trustedProxies = trustedProxies
       if let address { $0.address = address.wire }
       $0.restore(unknown)
     }
@@ -51,6 +53,9 @@ extension IngressRecord {
       var route = IngressRoute(id: ServiceID(message.serviceID), name: message.name, virtualIP: address)
       route.hosts = message.hosts.compactMap { try? HTTPSName(wire: $0) }
       route.labels = message.labels
+      route.plainHosts = message.plainHosts.compactMap { try? HTTPSName(wire: $0) }
+      route.usesGRPC = message.grpc
+      route.isBehindProxy = message.behindProxy
       self = .route(route)
     case .certificate(let message):
       self = .certificate(ProxyCertificate(id: message.id, chain: message.chain, key: message.key))
@@ -58,6 +63,7 @@ extension IngressRecord {
     case .address(let message):
       guard let plan = AddressPlan(wire: message) else { return nil }
       self = .address(plan)
+    case .hasPeers_p: self = .peers
     case nil: return nil
     }
   }
@@ -71,12 +77,16 @@ extension IngressRecord {
         $0.route.virtualIp = route.virtualIP.description
         $0.route.hosts = route.hosts.map(\.wire)
         $0.route.labels = route.labels
+        $0.route.plainHosts = route.plainHosts.map(\.wire)
+        $0.route.grpc = route.usesGRPC
+        $0.route.behindProxy = route.isBehindProxy
       case .certificate(let certificate):
         $0.certificate.id = certificate.id
         $0.certificate.chain = certificate.chain
         $0.certificate.key = certificate.key
       case .account(let thumbprint): $0.accountThumbprint = thumbprint
       case .address(let plan): $0.address = plan.wire
+      case .peers: $0.hasPeers_p = true
       }
     }
   }

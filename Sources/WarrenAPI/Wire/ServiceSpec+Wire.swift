@@ -21,6 +21,8 @@ extension ServiceSpec {
     startsAfterCompletion = wire.startsAfterCompletion
     startsAfterStart = wire.startsAfterStart
     https = try wire.https.map(HTTPSName.init(wire:))
+    http = try wire.http.map(HTTPSName.init(wire:))
+    usesGRPC = wire.grpc
     if wire.hasSchedule { schedule = JobSchedule(wire: wire.schedule) }
     for (target, policy) in wire.backups { backups[target] = try BackupPolicy(wire: policy) }
     for (target, policy) in wire.standbys { standbys[target] = try StandbyPolicy(wire: policy) }
@@ -42,6 +44,8 @@ extension ServiceSpec {
       $0.startsAfterCompletion = startsAfterCompletion
       $0.startsAfterStart = startsAfterStart
       $0.https = https.map(\.wire)
+      $0.http = http.map(\.wire)
+      $0.grpc = usesGRPC
       if let schedule { $0.schedule = schedule.wire }
       $0.backups = backups.mapValues(\.wire)
       $0.standbys = standbys.mapValues(\.wire)

@@ -48,6 +48,9 @@ package nonisolated struct Warren_V1_IngressSettings: Sendable {
   /// Clears the value of `address`. Subsequent reads from it will return its default value.
   package mutating func clearAddress() {self._address = nil}
 
+  /// CIDR; they may set a client's address and scheme
+  package var trustedProxies: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -149,6 +152,11 @@ package nonisolated struct Warren_V1_EnableIngressRequest: Sendable {
   package var constraints: [String] = []
 
   package var clearConstraints_p: Bool = false
+
+  /// These need feature level 11.
+  package var trustedProxies: [String] = []
+
+  package var clearTrustedProxies_p: Bool = false
 
   /// the floating address; empty removes it
   package var address: String {
@@ -315,7 +323,7 @@ fileprivate nonisolated let _protobuf_package = "warren.v1"
 
 nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{2}[\u{2}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}trusted_proxies\0\u{2}Z\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -328,6 +336,7 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularStringField(value: &self.acmeCa) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.image) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.trustedProxies) }()
       case 160: try { try decoder.decodeSingularMessageField(value: &self._address) }()
       default: break
       }
@@ -354,6 +363,9 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if !self.constraints.isEmpty {
       try visitor.visitRepeatedStringField(value: self.constraints, fieldNumber: 5)
     }
+    if !self.trustedProxies.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.trustedProxies, fieldNumber: 6)
+    }
     try { if let v = self._address {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
     } }()
@@ -367,6 +379,7 @@ nonisolated extension Warren_V1_IngressSettings: SwiftProtobuf.Message, SwiftPro
     if lhs.image != rhs.image {return false}
     if lhs.constraints != rhs.constraints {return false}
     if lhs._address != rhs._address {return false}
+    if lhs.trustedProxies != rhs.trustedProxies {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -468,7 +481,7 @@ nonisolated extension Warren_V1_IngressHost: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EnableIngressRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0\u{2}Z\u{2}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}email\0\u{3}acme_server\0\u{3}acme_ca\0\u{1}image\0\u{1}constraints\0\u{3}clear_constraints\0\u{3}trusted_proxies\0\u{3}clear_trusted_proxies\0\u{2}X\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -482,6 +495,8 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
       case 4: try { try decoder.decodeSingularStringField(value: &self._image) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.clearConstraints_p) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.trustedProxies) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.clearTrustedProxies_p) }()
       case 160: try { try decoder.decodeSingularStringField(value: &self._address) }()
       default: break
       }
@@ -511,6 +526,12 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if self.clearConstraints_p != false {
       try visitor.visitSingularBoolField(value: self.clearConstraints_p, fieldNumber: 6)
     }
+    if !self.trustedProxies.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.trustedProxies, fieldNumber: 7)
+    }
+    if self.clearTrustedProxies_p != false {
+      try visitor.visitSingularBoolField(value: self.clearTrustedProxies_p, fieldNumber: 8)
+    }
     try { if let v = self._address {
       try visitor.visitSingularStringField(value: v, fieldNumber: 160)
     } }()
@@ -524,6 +545,8 @@ nonisolated extension Warren_V1_EnableIngressRequest: SwiftProtobuf.Message, Swi
     if lhs._image != rhs._image {return false}
     if lhs.constraints != rhs.constraints {return false}
     if lhs.clearConstraints_p != rhs.clearConstraints_p {return false}
+    if lhs.trustedProxies != rhs.trustedProxies {return false}
+    if lhs.clearTrustedProxies_p != rhs.clearTrustedProxies_p {return false}
     if lhs._address != rhs._address {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -158,6 +158,9 @@ package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseI
   case otherNetwork // = 4
   case keepalivedMissing // = 5
   case failed // = 6
+
+  /// it leaves the address to a holder whose VRRP it does not hear
+  case cutOff // = 7
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -173,6 +176,7 @@ package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseI
     case 4: self = .otherNetwork
     case 5: self = .keepalivedMissing
     case 6: self = .failed
+    case 7: self = .cutOff
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -186,6 +190,7 @@ package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseI
     case .otherNetwork: return 4
     case .keepalivedMissing: return 5
     case .failed: return 6
+    case .cutOff: return 7
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -199,6 +204,7 @@ package nonisolated enum Warren_V1_AddressState: SwiftProtobuf.Enum, Swift.CaseI
     .otherNetwork,
     .keepalivedMissing,
     .failed,
+    .cutOff,
   ]
 
 }
@@ -862,7 +868,7 @@ package nonisolated struct Warren_V1_AddressStatus: Sendable {
 
   package var state: Warren_V1_AddressState = .unspecified
 
-  /// why it has failed
+  /// why it has failed, or why a holder cannot serve
   package var detail: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -887,7 +893,7 @@ nonisolated extension Warren_V1_PortUse: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension Warren_V1_AddressState: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ADDRESS_STATE_UNSPECIFIED\0\u{1}ADDRESS_STATE_HOLDING\0\u{1}ADDRESS_STATE_BACKUP\0\u{1}ADDRESS_STATE_PROXY_NOT_READY\0\u{1}ADDRESS_STATE_OTHER_NETWORK\0\u{1}ADDRESS_STATE_KEEPALIVED_MISSING\0\u{1}ADDRESS_STATE_FAILED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ADDRESS_STATE_UNSPECIFIED\0\u{1}ADDRESS_STATE_HOLDING\0\u{1}ADDRESS_STATE_BACKUP\0\u{1}ADDRESS_STATE_PROXY_NOT_READY\0\u{1}ADDRESS_STATE_OTHER_NETWORK\0\u{1}ADDRESS_STATE_KEEPALIVED_MISSING\0\u{1}ADDRESS_STATE_FAILED\0\u{1}ADDRESS_STATE_CUT_OFF\0")
 }
 
 nonisolated extension Warren_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

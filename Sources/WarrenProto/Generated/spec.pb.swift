@@ -499,6 +499,18 @@ package nonisolated struct Warren_V1_ServiceSpec: @unchecked Sendable {
     set {_uniqueStorage()._https = newValue}
   }
 
+  /// These need feature level 11.
+  package var http: [Warren_V1_HTTPSName] {
+    get {_storage._http}
+    set {_uniqueStorage()._http = newValue}
+  }
+
+  /// the ingress speaks HTTP/2 without TLS to its containers
+  package var grpc: Bool {
+    get {_storage._grpc}
+    set {_uniqueStorage()._grpc = newValue}
+  }
+
   /// For what it writes to, by mount target; "*" is for every other target. Needs feature level 9.
   package var backups: Dictionary<String,Warren_V1_BackupPolicy> {
     get {_storage._backups}
@@ -1689,7 +1701,7 @@ nonisolated extension Warren_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}O\u{1}standbys\0\u{2}(https\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{1}replicated\0\u{1}global\0\u{1}task\0\u{1}update\0\u{1}rollback\0\u{3}starts_after\0\u{3}starts_after_completion\0\u{3}starts_after_start\0\u{1}schedule\0\u{2}\u{a}backups\0\u{2}O\u{1}standbys\0\u{2}(https\0\u{1}http\0\u{1}grpc\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1703,6 +1715,8 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
     var _startsAfterStart: [String] = []
     var _schedule: Warren_V1_JobSchedule? = nil
     var _https: [Warren_V1_HTTPSName] = []
+    var _http: [Warren_V1_HTTPSName] = []
+    var _grpc: Bool = false
     var _backups: Dictionary<String,Warren_V1_BackupPolicy> = [:]
     var _standbys: Dictionary<String,Warren_V1_StandbyPolicy> = [:]
 
@@ -1726,6 +1740,8 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       _startsAfterStart = source._startsAfterStart
       _schedule = source._schedule
       _https = source._https
+      _http = source._http
+      _grpc = source._grpc
       _backups = source._backups
       _standbys = source._standbys
     }
@@ -1784,6 +1800,8 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         case 21: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_BackupPolicy>.self, value: &_storage._backups) }()
         case 100: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMessageMap<SwiftProtobuf.ProtobufString,Warren_V1_StandbyPolicy>.self, value: &_storage._standbys) }()
         case 140: try { try decoder.decodeRepeatedMessageField(value: &_storage._https) }()
+        case 141: try { try decoder.decodeRepeatedMessageField(value: &_storage._http) }()
+        case 142: try { try decoder.decodeSingularBoolField(value: &_storage._grpc) }()
         default: break
         }
       }
@@ -1843,6 +1861,12 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._https.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._https, fieldNumber: 140)
       }
+      if !_storage._http.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._http, fieldNumber: 141)
+      }
+      if _storage._grpc != false {
+        try visitor.visitSingularBoolField(value: _storage._grpc, fieldNumber: 142)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1863,6 +1887,8 @@ nonisolated extension Warren_V1_ServiceSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._startsAfterStart != rhs_storage._startsAfterStart {return false}
         if _storage._schedule != rhs_storage._schedule {return false}
         if _storage._https != rhs_storage._https {return false}
+        if _storage._http != rhs_storage._http {return false}
+        if _storage._grpc != rhs_storage._grpc {return false}
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._standbys != rhs_storage._standbys {return false}
         return true

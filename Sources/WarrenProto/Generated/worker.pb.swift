@@ -607,6 +607,15 @@ package nonisolated struct Warren_V1_IngressRecord: Sendable {
     set {record = .address(newValue)}
   }
 
+  /// other nodes may run the proxy too
+  package var hasPeers_p: Bool {
+    get {
+      if case .hasPeers_p(let v)? = record {return v}
+      return false
+    }
+    set {record = .hasPeers_p(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Record: Equatable, Sendable {
@@ -614,6 +623,8 @@ package nonisolated struct Warren_V1_IngressRecord: Sendable {
     case certificate(Warren_V1_ProxyCertificate)
     case accountThumbprint(String)
     case address(Warren_V1_AddressPlan)
+    /// other nodes may run the proxy too
+    case hasPeers_p(Bool)
 
   }
 
@@ -673,6 +684,13 @@ package nonisolated struct Warren_V1_IngressRoute: Sendable {
   package var hosts: [Warren_V1_HTTPSName] = []
 
   package var labels: Dictionary<String,String> = [:]
+
+  package var plainHosts: [Warren_V1_HTTPSName] = []
+
+  package var grpc: Bool = false
+
+  /// port 80 serves the requests that a trusted proxy has received over HTTPS
+  package var behindProxy: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3110,7 +3128,7 @@ nonisolated extension Warren_V1_StandbyPlan: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}route\0\u{1}certificate\0\u{3}account_thumbprint\0\u{2}]\u{2}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}route\0\u{1}certificate\0\u{3}account_thumbprint\0\u{3}has_peers\0\u{2}\\\u{2}address\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3152,6 +3170,14 @@ nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProto
           self.record = .accountThumbprint(v)
         }
       }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.record != nil {try decoder.handleConflictingOneOf()}
+          self.record = .hasPeers_p(v)
+        }
+      }()
       case 160: try {
         var v: Warren_V1_AddressPlan?
         var hadOneofValue = false
@@ -3187,6 +3213,10 @@ nonisolated extension Warren_V1_IngressRecord: SwiftProtobuf.Message, SwiftProto
     case .accountThumbprint?: try {
       guard case .accountThumbprint(let v)? = self.record else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    }()
+    case .hasPeers_p?: try {
+      guard case .hasPeers_p(let v)? = self.record else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
     }()
     case .address?: try {
       guard case .address(let v)? = self.record else { preconditionFailure() }
@@ -3291,7 +3321,7 @@ nonisolated extension Warren_V1_AddressProbe: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".IngressRoute"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_id\0\u{1}name\0\u{3}virtual_ip\0\u{1}hosts\0\u{1}labels\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}service_id\0\u{1}name\0\u{3}virtual_ip\0\u{1}hosts\0\u{1}labels\0\u{3}plain_hosts\0\u{1}grpc\0\u{3}behind_proxy\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3304,6 +3334,9 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularStringField(value: &self.virtualIp) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.hosts) }()
       case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.plainHosts) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.grpc) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.behindProxy) }()
       default: break
       }
     }
@@ -3325,6 +3358,15 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
     if !self.labels.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.labels, fieldNumber: 5)
     }
+    if !self.plainHosts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.plainHosts, fieldNumber: 6)
+    }
+    if self.grpc != false {
+      try visitor.visitSingularBoolField(value: self.grpc, fieldNumber: 7)
+    }
+    if self.behindProxy != false {
+      try visitor.visitSingularBoolField(value: self.behindProxy, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3334,6 +3376,9 @@ nonisolated extension Warren_V1_IngressRoute: SwiftProtobuf.Message, SwiftProtob
     if lhs.virtualIp != rhs.virtualIp {return false}
     if lhs.hosts != rhs.hosts {return false}
     if lhs.labels != rhs.labels {return false}
+    if lhs.plainHosts != rhs.plainHosts {return false}
+    if lhs.grpc != rhs.grpc {return false}
+    if lhs.behindProxy != rhs.behindProxy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

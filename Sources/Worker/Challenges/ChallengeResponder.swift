@@ -9,9 +9,10 @@ import Sockets
 /// Answers ACME HTTP challenges for the node's proxy, on the loopback interface of the proxy's network namespace.
 ///
 /// The answer is the token and the account's thumbprint (RFC 8555, 8.1), so the node needs to know of no order. It is
-/// of use only to the holder of the account's key.
+/// of use only to the holder of the account's key. The proxy also asks here whether its node is fit.
 package actor ChallengeResponder: NodeReconciler {
   private let namespace: @Sendable (_ containerID: String) -> String
+  private let isFit: @Sendable () async -> Bool
   private let logger: Logger
   private var thumbprint: String?
   private var servers: [String: Task<Void, Never>] = [:]
@@ -19,9 +20,10 @@ package actor ChallengeResponder: NodeReconciler {
   /// - Parameter namespace: the path of a container's network namespace.
   package init(
     namespace: @escaping @Sendable (_ containerID: String) -> String,
-    logger: Logger
+    isFit: @escaping @Sendable () async -> Bool = { true }, logger: Logger
   ) {
     self.namespace = namespace
+    self.isFit = isFit
     self.logger = logger
   }
 
@@ -67,6 +69,9 @@ package actor ChallengeResponder: NodeReconciler {
     guard container.task.spec.isIngressProxy, servers[container.id] == nil else { return }
     let path = container.task.spec.network == .host ? nil : namespace(container.id)
     let server = HTTPServer(connectionLimit: 256, timeout: .seconds(10), logger: logger) { request in
+      if request.uri.path == IngressProxy.fitnessPath {
+        return Response(await self.isFit() ? .ok : .serviceUnavailable, type: "text/plain", text: "")
+      }
       let answer = await self.answer(toPath: request.uri.path)
       return Response(answer == nil ? .notFound : .ok, type: "text/plain", text: answer ?? "no such challenge\n")
     }

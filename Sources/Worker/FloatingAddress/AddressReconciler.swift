@@ -26,6 +26,9 @@ package actor AddressReconciler: NodeReconciler {
   private var failure: String?
   private var reported: AddressStatus?
   private var lastPass: Task<Void, Never>?
+  private var fitness = AddressFitness()
+  /// Another machine answers for the address, and this node has left it to that one.
+  private var hasYielded = false
 
   /// Yields when `describe` has something new.
   package nonisolated var changes: AsyncStream<Void> { reports.stream }
@@ -87,6 +90,22 @@ package actor AddressReconciler: NodeReconciler {
     await reconcile()
   }
 
+  /// What the proxy's health URL says.
+  package var isFit: Bool { fitness.isFit }
+
+  /// Judges the node every second while it has a proxy, until it is cancelled.
+  package func watch(_ reach: @Sendable () async -> AddressFitness.Reach) async {
+    var now = Duration.zero
+    while (try? await clock.sleep(for: Self.interval)) != nil {
+      now += Self.interval
+      guard proxies?.isEmpty == false else { continue }
+      let wasFit = fitness.isFit
+      fitness.observe(await reach(), at: now)
+      if wasFit != fitness.isFit { logger.warning(wasFit ? "ingress.unfit" : "ingress.fit") }
+      if plan != nil { host.mark(isFit: fitness.isFit) }
+    }
+  }
+
   /// See `NodeOperations.probeAddress`.
   func probe(_ ip: IPv4Address) async throws -> AddressProbe {
     let interfaces = host.interfaces
@@ -121,15 +140,25 @@ package actor AddressReconciler: NodeReconciler {
 
   private func converge() async throws {
     guard let proxies, isPlanKnown || proxies.isEmpty else { return }
+    await lookForRival()
     guard let plan, case .run(let wanted) = goal(of: plan) else { return try await host.stop() }
     let running = host.running
     if running?.ip == wanted.ip, running?.interface == wanted.interface, running?.source == wanted.source {
       if loaded != wanted { try host.reload(wanted) }
     } else {
       try await host.stop()
+      host.mark(isFit: fitness.isFit)
       try await host.start(wanted)
     }
     loaded = wanted
+  }
+
+  /// VRRP cannot choose between two holders that do not hear each other.
+  private func lookForRival() async {
+    guard let ip = plan?.ip, proxies != [], fitness.yieldsToOtherHolder, hasYielded || host.heldAddress == ip,
+      let lan = host.interfaces.reaching(ip)
+    else { return hasYielded = false }
+    hasYielded = (try? await host.resolve(ip, on: lan)) != nil
   }
 
   private func goal(of plan: AddressPlan) -> Goal {
@@ -140,12 +169,18 @@ package actor AddressReconciler: NodeReconciler {
     }
     guard let lan = interfaces.reaching(plan.ip) else { return .stop(.otherNetwork) }
     guard host.isInstalled || host.running?.ip == plan.ip else { return .stop(.keepalivedMissing) }
-    return proxies == [] ? .stop(.proxyNotReady) : .run(VRRPInstance(plan, on: lan))
+    if proxies == [] { return .stop(.proxyNotReady) }
+    if hasYielded { return .stop(.cutOff, detail: "it is cut off from the other nodes, and one of them holds it") }
+    var instance = VRRPInstance(plan, on: lan)
+    if fitness.yieldsToOtherHolder { instance.isQuiet = true }
+    return .run(instance)
   }
 
   private var status: AddressStatus? {
     guard let plan else { return nil }
-    if host.heldAddress == plan.ip { return AddressStatus(ip: plan.ip, state: .holding) }
+    if host.heldAddress == plan.ip {
+      return AddressStatus(ip: plan.ip, state: .holding, detail: isFit ? "" : "the mesh does not reach most nodes")
+    }
     if case .stop(let state, let detail) = goal(of: plan) {
       return AddressStatus(ip: plan.ip, state: state, detail: detail)
     }

@@ -11,6 +11,7 @@ package actor IngressReconciler: NodeReconciler {
   private let failures = ChangeSignal()
   private var records: [String: IngressRecord] = [:]
   private var catalog: Catalog?
+  private var backends: [IPv4Address: [IPv4Address]] = [:]
   private var serving: Task<Void, Never>?
 
   package init(
@@ -27,6 +28,12 @@ package actor IngressReconciler: NodeReconciler {
     // A lost journal is empty and not complete. The running proxy then keeps what it has.
     guard state.isComplete || !state.ingress.isEmpty else { return }
     state.apply(\.ingress, to: &records) { $0 }
+    if !refresh() { failures.send() }
+  }
+
+  /// - Parameter backends: by virtual IP, the tasks that this node leads connections to.
+  package func use(_ backends: [IPv4Address: [IPv4Address]]) {
+    self.backends = backends
     if !refresh() { failures.send() }
   }
 
@@ -76,7 +83,7 @@ package actor IngressReconciler: NodeReconciler {
 
   private func publish() throws {
     if !directory.exists { serving.take()?.cancel() }
-    let configuration = TraefikConfiguration(records.values)
+    let configuration = TraefikConfiguration(records.values, backends: backends)
     catalog = configuration.catalog
     try directory.write(try configuration.file())
     guard serving == nil else { return }

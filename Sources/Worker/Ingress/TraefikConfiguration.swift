@@ -6,49 +6,113 @@ import Foundation
 ///
 /// Labels stay out of the file, because Traefik rejects a file as a whole for one bad value.
 struct TraefikConfiguration {
+  private typealias Section = [String: [String: Any]]
+
   private static let retry = "warren-retry"
+  private static let pool = "warren-pool"
   private static let challengeRule = "PathPrefix(`/.well-known/acme-challenge/`)"
   private static let healthRule = "Path(`\(IngressProxy.healthPath)`)"
+  /// Traefik overwrites the header unless the peer is a trusted proxy.
+  private static let forwardedRule = "HeaderRegexp(`X-Forwarded-Proto`, `^(https|wss)$`)"
+  private static let ownPriority = 1_000_000
 
   private var routes: [IngressRoute] = []
   private var certificates: [ProxyCertificate] = []
+  private var hasPeers = false
+  private let backends: [IPv4Address: [IPv4Address]]
 
-  init(_ records: some Sequence<IngressRecord>) {
+  /// - Parameter backends: by virtual IP, the tasks that serve. A route without any goes to its virtual IP.
+  init(_ records: some Sequence<IngressRecord>, backends: [IPv4Address: [IPv4Address]] = [:]) {
+    self.backends = backends
     for record in records.sorted(on: \.id) {
       if case .route(let route) = record { routes.append(route) }
       if case .certificate(let certificate) = record { certificates.append(certificate) }
+      if case .peers = record { hasPeers = true }
     }
   }
 
   /// JSON, which Traefik reads as YAML.
   func file() throws -> Data {
-    var routers: [String: [String: Any]] = [
-      "warren-challenge": ["entryPoints": ["web"], "rule": Self.challengeRule, "service": "warren-challenge"],
-      "warren-redirect": [
-        "entryPoints": ["web"], "rule": "!\(Self.healthRule)", "priority": 1, "middlewares": ["warren-redirect"],
-        "service": "noop@internal",
-      ],
-    ]
-    var services = ["warren-challenge": Self.service(at: "127.0.0.1", port: IngressProxy.challengePort)]
-    for route in routes {
-      for entry in route.hosts {
-        let name = entry.host.replacing(".", with: "_").replacing("*", with: "_")
-        routers[name] = Self.router(for: entry, of: route, service: name)
-        services[name] = Self.service(at: "\(route.virtualIP)", port: entry.port)
-      }
-    }
-    let middlewares: [String: [String: [String: Any]]] = [
+    var routers = Self.ownRouters
+    var services = ["warren-challenge": Self.service(["http://127.0.0.1:\(IngressProxy.challengePort)"])]
+    if hasPeers { Self.addFitness(to: &routers, &services) }
+    for route in routes { add(route, to: &routers, &services) }
+    let middlewares: [String: Section] = [
       "warren-redirect": ["redirectScheme": ["scheme": "https", "permanent": true]],
       // Only for requests that reached no task. Five dial timeouts outlast the mesh's notice of a dead node.
       Self.retry: ["retry": ["attempts": 5, "initialInterval": "100ms"]],
+      "warren-await-daemon": ["retry": ["attempts": 30, "initialInterval": "1s"]],
     ]
-    var root: [String: [String: Any]] = ["http": ["routers": routers, "services": services, "middlewares": middlewares]]
+    // Servers close idle connections after 2 s or more, and a request that meets that moment would fail.
+    let pool: [String: Any] = [
+      "maxIdleConnsPerHost": 100, "forwardingTimeouts": ["dialTimeout": "2s", "idleConnTimeout": "1s"],
+    ]
+    var root: Section = [
+      "http": [
+        "routers": routers, "services": services, "middlewares": middlewares, "serversTransports": [Self.pool: pool],
+      ]
+    ]
     // Inline, so that a certificate and its key change together.
     let pairs = certificates.map { ["certFile": $0.chain, "keyFile": $0.key] }
     if !pairs.isEmpty { root["tls"] = ["certificates": pairs] }
     let json = try JSONSerialization.data(withJSONObject: root, options: [.sortedKeys, .withoutEscapingSlashes])
     // Traefik runs the file as a Go template. In JSON two opening braces can only be within a string.
     return Data(String(decoding: json, as: UTF8.self).replacingOccurrences(of: "{{", with: #"\u007b\u007b"#).utf8)
+  }
+
+  private static var ownRouters: Section {
+    // A CDN may send the challenge on over HTTPS.
+    let challenge: [String: Any] = ["rule": challengeRule, "priority": ownPriority, "service": "warren-challenge"]
+    return [
+      "warren-challenge": challenge.merging(["entryPoints": ["web"]]) { $1 }, "warren-secure-challenge": challenge,
+      "warren-redirect": [
+        "entryPoints": ["web"], "rule": "!\(healthRule)", "priority": -100, "middlewares": ["warren-redirect"],
+        "service": "noop@internal",
+      ],
+    ]
+  }
+
+  /// For a load balancer the health URL also needs a verdict of the daemon. Traefik asks for it by itself, and waits
+  /// for a daemon that restarts. The node's own checks ask for `localhost`, or on the loopback interface.
+  private static func addFitness(to routers: inout Section, _ services: inout Section) {
+    let isLocal = "ClientIP(`127.0.0.0/8`) || ClientIP(`::1`)"
+    routers["warren-balancer"] = [
+      "entryPoints": ["web"], "rule": "\(healthRule) && !Host(`localhost`) && !(\(isLocal))", "priority": ownPriority,
+      "service": "warren-balancer",
+    ]
+    routers["warren-fitness"] = [
+      "entryPoints": ["web"], "rule": "Path(`\(IngressProxy.fitnessPath)`) && (\(isLocal))", "priority": ownPriority,
+      "middlewares": ["warren-await-daemon"], "service": "warren-challenge",
+    ]
+    let timeout = "\(AddressFitness.lifetime.components.seconds)s"
+    let check = ["path": IngressProxy.fitnessPath, "interval": "2s", "timeout": timeout]
+    services["warren-balancer"] = service(["http://127.0.0.1:80"], ["healthCheck": check])
+  }
+
+  private func add(_ route: IngressRoute, to routers: inout Section, _ services: inout Section) {
+    func name(of entry: HTTPSName) -> String { entry.host.replacing(".", with: "_").replacing("*", with: "_") }
+    for entry in route.hosts {
+      let name = name(of: entry)
+      let router = Self.router(for: entry, of: route, service: name)
+      routers[name] = router
+      services[name] = service(for: entry, of: route)
+      guard route.isBehindProxy, let rule = router["rule"] else { continue }
+      // No host name gives two underscores in a row there.
+      routers["\(name)__forwarded"] = router.merging(["entryPoints": ["web"], "rule": "\(rule) && \(Self.forwardedRule)"]) { $1 }
+    }
+    for entry in route.plainHosts {
+      let name = "\(name(of: entry))__plain"
+      routers[name] = Self.router(for: entry, of: route, service: name).merging(["entryPoints": ["web"]]) { $1 }
+      services[name] = service(for: entry, of: route)
+    }
+  }
+
+  /// Connections to a task are reused, since the task leaves this file before it stops.
+  private func service(for entry: HTTPSName, of route: IngressRoute) -> [String: Any] {
+    let tasks = backends[route.virtualIP] ?? []
+    let addresses = entry.port == 0 ? [] : tasks.isEmpty ? [route.virtualIP] : tasks
+    let urls = addresses.map { "\(route.usesGRPC ? "h2c" : "http")://\($0):\(entry.port)" }
+    return Self.service(urls, tasks.isEmpty ? [:] : ["serversTransport": Self.pool])
   }
 
   var catalog: Catalog {
@@ -72,6 +136,11 @@ struct TraefikConfiguration {
       let middlewares = "\(key.dropLast("rule".count))middlewares"
       let own = route.labels[middlewares]?.split(separator: ",") ?? []
       spec.labels[middlewares] = (own + ["\(retry)@file"]).joined(separator: ",")
+      guard route.isBehindProxy else { continue }
+      spec.labels.merge(forwardedTwin(of: String(key.dropLast(".rule".count)), in: spec.labels)) { own, _ in own }
+    }
+    for key in route.labels.keys where route.usesGRPC && key.hasPrefix("traefik.http.") && key.hasSuffix(".server.port") {
+      spec.labels.merge(["\(key.dropLast("port".count))scheme": "h2c"]) { own, _ in own }
     }
     var service = ClusterService(id: route.id, spec: spec)
     service.virtualIP = route.virtualIP
@@ -92,9 +161,23 @@ struct TraefikConfiguration {
     route.labels.keys.filter { $0.hasPrefix("traefik.http.routers.") && $0.hasSuffix(".rule") }.sorted()
   }
 
-  private static func service(at address: String, port: UInt16) -> [String: Any] {
-    var balancer: [String: Any] = ["passHostHeader": true]
-    if port != 0 { balancer["servers"] = [["url": "http://\(address):\(port)"]] }
+  /// The router's labels again, for the requests on port 80 that a trusted proxy has received over HTTPS.
+  private static func forwardedTwin(of router: String, in labels: [String: String]) -> [String: String] {
+    guard labels["\(router).entrypoints"]?.contains("websecure") == true else { return [:] }
+    let twin = "\(router)-warren-forwarded"
+    var result: [String: String] = [:]
+    for (key, value) in labels where key.hasPrefix("\(router).") && !key.hasPrefix("\(router).tls") {
+      result[twin + key.dropFirst(router.count)] = value
+    }
+    result["\(twin).entrypoints"] = "web"
+    result["\(twin).rule"] = "(\(labels["\(router).rule"] ?? "")) && \(forwardedRule)"
+    return result
+  }
+
+  private static func service(_ urls: [String], _ options: [String: Any] = [:]) -> [String: Any] {
+    var balancer = options
+    balancer["passHostHeader"] = true
+    if !urls.isEmpty { balancer["servers"] = urls.map { ["url": $0] } }
     return ["loadBalancer": balancer]
   }
 }

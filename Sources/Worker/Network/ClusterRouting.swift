@@ -38,6 +38,16 @@ package actor ClusterRouting {
   private var reported: NetworkReport?
   private var surveyed: Underlay?
   private let work = ChangeSignal()
+  private let backendSignal = ChangeSignal()
+  private var backendsByService: [ServiceID: (virtualIP: IPv4Address, tasks: [IPv4Address])] = [:]
+
+  /// Yields when `backends` has changed.
+  package nonisolated var backendChanges: AsyncStream<Void> { backendSignal.stream }
+
+  /// By virtual IP: the tasks that serve, of the services that can be reached at their tasks' own addresses.
+  package var backends: [IPv4Address: [IPv4Address]] {
+    Dictionary(backendsByService.values.map { ($0.virtualIP, $0.tasks) }) { $1 }
+  }
 
   package init(
     node: NodeID, publicKey: [UInt8], network: NodeNetwork, mesh: Mesh, resolver: ResolverSupervisor, logger: Logger
@@ -190,6 +200,8 @@ package actor ClusterRouting {
     await network.firewall.checkConnections(of: loss.suspectBlocks)
   }
 
+  package func reach(hasSession: Bool) -> AddressFitness.Reach { router.reach(hasSession: hasSession) }
+
   func peers() async throws -> [MeshPeerStatus] { try await mesh.peers() }
 
   /// Takes the network off a machine that is no longer a node.
@@ -228,6 +240,14 @@ package actor ClusterRouting {
     if let routes = router.nodeRoutes { try await network.keeper.join(routes) }
   }
 
+  private func noteBackends(in update: RoutingUpdate) {
+    for (id, route) in update.routes {
+      let tasks = route.backends.contains(where: \.hasHostNetwork) ? [] : route.backends.map(\.address)
+      let entry = route.record.flatMap { tasks.isEmpty ? nil : (virtualIP: $0.virtualIP, tasks: tasks) }
+      if exchange(&backendsByService[id], with: entry)?.tasks != entry?.tasks { backendSignal.send() }
+    }
+  }
+
   private func route(isDeferred: Bool) async throws {
     let seen = await mesh.report
     let addresses = Set(serving.values)
@@ -245,6 +265,7 @@ package actor ClusterRouting {
         throw error
       }
       await resolver.apply(update)
+      noteBackends(in: update)
       // After the rules: a peer stops a task as soon as it is in use nowhere.
       if !isDeferred { await mesh.announce(serving: addresses, inUse: inUse, tasks: tasks) }
     }

@@ -7,6 +7,7 @@ extension RandomModel {
     value.acmeCA = text()
     value.image = text()
     value.constraints = texts()
+    value.trustedProxies = texts()
     let ip = floatingIP()
     value.address = optional { _ in FloatingAddress(ip: ip, subnet: IPv4Subnet(address: ip, prefixLength: 24)) }
     value.unknown = unknown()
@@ -25,8 +26,11 @@ extension RandomModel {
     var route = IngressRoute(id: ServiceID(text()), name: text(), virtualIP: IPv4Address(rawValue: UInt32(count())))
     route.hosts = list { $0.httpsName() }
     route.labels = labels()
+    route.plainHosts = list { $0.httpsName() }
+    route.usesGRPC = bool()
+    route.isBehindProxy = bool()
     let certificate = ProxyCertificate(id: text(), chain: text(), key: text())
     let plan = AddressPlan(ip: floatingIP(), peers: list { $0.floatingIP() })
-    return pick([.route(route), .certificate(certificate), .account(thumbprint: text()), .address(plan)])
+    return pick([.route(route), .certificate(certificate), .account(thumbprint: text()), .address(plan), .peers])
   }
 }

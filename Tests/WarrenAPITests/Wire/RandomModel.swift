@@ -218,6 +218,8 @@ extension RandomModel {
     spec.startsAfterStart = texts()
     spec.schedule = optional { $0.schedule() }
     spec.https = list { $0.httpsName() }
+    spec.http = list { $0.httpsName() }
+    spec.usesGRPC = bool()
     spec.backups[text()] = optional { $0.backupPolicy() }
     spec.standbys[text()] = optional { $0.standbyPolicy() }
     spec.unknown = unknown()
