@@ -303,7 +303,8 @@ let package = Package(
     library(
       "WarrenCommands", ["ClientCommands", "CommandKit", "NodeCommands", "ProgramSupport", .argumentParser], small),
     .executableTarget(
-      name: "warren", dependencies: ["ClusterDNS", "Containerd", "WarrenCommands"], swiftSettings: settings,
+      name: "warren", dependencies: ["ClusterDNS", "Containerd", "Listeners", "WarrenCommands"],
+      swiftSettings: settings,
       linkerSettings: [.unsafeFlags(packedRelocations, .when(platforms: [.linux], configuration: .release))]),
 
     // For tests only. The simulators do without TestKit, whose dependencies take minutes to build.

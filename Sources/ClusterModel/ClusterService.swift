@@ -143,6 +143,8 @@ package struct PublishedPort: Hashable, Sendable {
   package var isMesh = false
   /// A manager chooses `hostPort`, which is 0 until then, and keeps it across updates.
   package var isAssigned = false
+  /// A manager sets it for a port that is new, so that an upgrade alone opens nothing.
+  package var servesIPv6 = false
   package var unknown = UnknownFields()
 
   package init(hostIP: String = "", hostPort: UInt16, containerPort: UInt16, transport: TransportProtocol = .tcp) {
@@ -155,8 +157,11 @@ package struct PublishedPort: Hashable, Sendable {
   /// Whether both cannot be published on one node: same protocol and port, and addresses that overlap.
   package func conflicts(with other: Self) -> Bool {
     hostPort != 0 && transport == other.transport && hostPort == other.hostPort
-      && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard)
+      && (hostIP == other.hostIP || hostIP.isWildcard || other.hostIP.isWildcard || isIPv6Only && other.isIPv6Only)
   }
+
+  /// It is published on one IPv6 address. The node's rules lead all such ports from one IPv4 address.
+  package var isIPv6Only: Bool { hostIP.contains(":") && hostIP != "::" }
 }
 
 extension TaskSpec {

@@ -59,6 +59,7 @@ package struct FeatureLevel: RawRepresentable, Hashable, Comparable, Sendable {
 extension TaskSpec {
   /// The level that a node needs to store or to run this.
   package var requiredFeatureLevel: FeatureLevel {
+    if network != .host, ports.contains(where: \.isIPv6Only) { return .verification }
     if isIngressProxy { return .availability }
     // What a file of 0.2.0 now sets, such as `keepsFiles`, needs no level: that file must deploy during an upgrade.
     let hasHooks = !container.options.postStart.isEmpty || !container.options.preStop.isEmpty

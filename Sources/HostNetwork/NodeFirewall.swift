@@ -26,6 +26,11 @@ package actor NodeFirewall {
   /// The tables were deleted on purpose, so nothing may put them back.
   private var isRemoved = false
   private var lastWrite: Task<Void, any Error>?
+  /// Nil until `relayIPv6` is called.
+  private var relay: RelaySupervisor?
+  private var lastRelayUpdate: Task<Void, Never>?
+  /// Before that the ports are not known, and a relay that runs keeps those that it has.
+  private var isRestored = false
 
   init(configuration: NetworkConfiguration, logger: Logger) {
     self.configuration = configuration
@@ -43,16 +48,36 @@ package actor NodeFirewall {
   }
 
   /// Reserves the ports that another program had when they were last tried.
-  package func retryReservations() { if !reservations.failures.isEmpty { updateReservations() } }
+  package func retryReservations() {
+    if reservations.failures.isEmpty { updateRelay() } else { updateReservations() }
+  }
+
+  /// - Parameter program: this one, which the relay is a mode of.
+  package func relayIPv6(with program: String) { relay = RelaySupervisor(configuration, program: program) }
+
+  private func updateRelay() {
+    guard let relay, isRestored else { return }
+    let local = portUsers.values.flatMap { task in task.spec.ports.compactMap { RelayedPort($0, of: task.spec) } }
+    let meshed = remote.values.joined().flatMap(\.ports).compactMap { RelayedPort($0, of: nil) }
+    // While the proxy is updated its two tasks may differ, and only the new one would understand a header.
+    let ports = Set((local.sorted { !$0.sendsHeader && $1.sendsHeader } + meshed).distinct { "\($0.address) \($0.port) \($0.isUDP)" })
+    lastRelayUpdate = Task { [previous = lastRelayUpdate, logger, isRemoved] in
+      await previous?.value
+      do { try await relay.serve(isRemoved ? [] : ports) } catch {
+        logger.warning("network.ipv6-not-relayed", metadata: ["error": "\(error)"])
+      }
+    }
+  }
 
   /// For a daemon that stops, or goes on in another role.
   package func closeReservations() { reservations = PortReservations() }
 
   private func updateReservations() {
+    updateRelay()
     let known = reservations.failures
     // A task with the host's network binds ports itself, in an update perhaps those of the task that it replaces.
     let exempt = Set(portUsers.values.filter { $0.spec.network == .host }.map(\.serviceID))
-    let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports)
+    let local = portUsers.values.filter { !exempt.contains($0.serviceID) }.flatMap(\.spec.ports).filter { !$0.isIPv6Only }
     reservations.reserve(local + remote.filter { !exempt.contains($0.key) }.values.joined().flatMap(\.ports))
     let new = reservations.failures.filter { known[$0.key] == nil }
     guard let (port, error) = new.first else { return }
@@ -176,6 +201,8 @@ package actor NodeFirewall {
     if hasContainers, try await !hasPortRules() { isStale = true }
     (published, isRemoved) = (tasks.filter { !$0.value.ports.isEmpty }, false)
     try await rewrite()
+    isRestored = true
+    updateRelay()
   }
 
   /// Writes the table of ports anew, and turns forwarding on.
@@ -240,6 +267,8 @@ package actor NodeFirewall {
   func remove() async throws {
     (published, remote, cluster, isRemoved) = ([:], [:], ClusterRules(configuration), true)
     closeReservations()
+    await lastRelayUpdate?.value
+    try await RelaySupervisor(configuration, program: "").serve([])
     _ = await lastWrite?.result
     try await Ruleset.load(Ruleset.removal(of: configuration.table) + Ruleset.removal(of: configuration.clusterTable))
     try await ForwardPolicy(configuration.links).forbid()

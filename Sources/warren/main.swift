@@ -1,9 +1,11 @@
 import ClusterDNS
 import Containerd
 import Glibc
+import Listeners
 import WarrenCommands
 
 // Before anything else: one such process runs for each container and must stay small.
 if let code = LogDriver.run(CommandLine.arguments) { exit(code) }
 if let code = ClusterResolver.run(CommandLine.arguments) { exit(code) }
+if let code = PortRelay.run(CommandLine.arguments) { exit(code) }
 await WarrenMain.run(CommandLine.arguments)

@@ -88,7 +88,7 @@ struct ServiceLimits {
       let added = new.first { port in
         !old.contains {
           ($0.hostIP, $0.hostPort, $0.transport) == (port.hostIP, port.hostPort, port.transport)
-            && ($0.isMesh || !port.isMesh)
+            && ($0.isMesh || !port.isMesh) && ($0.servesIPv6 || !port.servesIPv6)
         }
       }
       return added.map { "ports: \($0.displayText)" }

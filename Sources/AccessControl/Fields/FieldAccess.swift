@@ -186,7 +186,7 @@ enum FieldAccess {
     ProjectFiles: files compose_files omitted env_files profiles
     ProjectFiles.File: path data mode
     ProtectionGap: kind subject summary next_step
-    PublishedPort: host_ip host_port container_port protocol mesh assigned
+    PublishedPort: host_ip host_port container_port protocol mesh assigned ipv6
     PullImageProgress: message done_bytes total_bytes image
     PullImageRequest: reference node_id for_services
     RaftServer: id address suffrage healthy last_contact lag reported_leader_id

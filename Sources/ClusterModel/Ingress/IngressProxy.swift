@@ -13,6 +13,8 @@ package enum IngressProxy {
   package static let fitnessPath = "/.well-known/warren/fitness"
   /// It forwards ACME challenges to this port of its own loopback interface.
   package static let challengePort: UInt16 = 8402
+  /// The source of the connections that its node relays from IPv6, each of which begins with a PROXY header.
+  package static let relaySource = "169.254.46.1"
   /// The argument that makes Traefik read its node's files.
   package static let fileProviderArgument = "--providers.file.directory=\(directory)/config"
 }

@@ -54,9 +54,7 @@ extension ServiceSpec {
 
   /// Things that are allowed but will surprise; for people, one sentence each.
   package var notes: [String] {
-    var notes = task.ports.filter { $0.hostIP == "::" && task.network != .host }.map {
-      "\($0.displayText) is published on IPv4 addresses only, because containers have no IPv6 address"
-    }
+    var notes: [String] = []
     if case .replicated(let replicas) = mode, replicas > 1, task.network == .host, let port = task.ports.first {
       notes.append(
         "each of the \(replicas) replicas needs a node of its own, because with the host's network only one can listen on \(port.displayText)")

@@ -62,6 +62,8 @@ package enum HostPorts {
     let tables: [(String, PublishedPort.TransportProtocol)] = [("tcp", .tcp), ("tcp6", .tcp), ("udp", .udp), ("udp6", .udp)]
     return tables.flatMap { name, transport in
       ListeningSocket.parse(KernelFile.text("/proc/net/\(name)"), transport: transport)
+        // Those are the relay's, which follows the reservations.
+        .filter { !(name.hasSuffix("6") && $0.isReservation) }
     }
   }
 

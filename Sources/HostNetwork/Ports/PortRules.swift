@@ -87,7 +87,8 @@ package struct PortRules: Sendable {
     var targets: [Listener: [(address: String, port: UInt16)]] = [:]
     for task in tasks {
       for port in task.ports {
-        let ip = port.hostIP == "0.0.0.0" || port.hostIP == "::" ? "" : port.hostIP
+        let named = port.isIPv6Only ? IngressProxy.relaySource : port.hostIP
+        let ip = named == "0.0.0.0" || named == "::" ? "" : named
         targets[Listener(ip: ip, transport: port.transport, port: port.hostPort), default: []].append((task.address, port.containerPort))
       }
     }

@@ -5,9 +5,24 @@ package enum PortAssignment {
   /// Swarm's range, below the kernel's for outgoing connections.
   private static let assignedPorts: ClosedRange<UInt16> = 30000...32767
 
-  /// The template with a host port for each port that asks for one: the one that it had, else one that no service has.
+  /// The template with its host ports, of which the new ones also serve IPv6 unless they name an IPv4 address.
   package static func assigningPorts(
     of template: TaskSpec, previous: TaskSpec? = nil, in view: StoreView
+  ) throws(WarrenError) -> TaskSpec {
+    var result = try numberingPorts(of: template, previous: previous, in: view)
+    guard !result.ports.isEmpty, result.network == .bridge, view.supports(.verification) else { return result }
+    let earlier = Dictionary(grouping: previous?.ports ?? [], by: \.hostPort)
+    for (index, port) in result.ports.enumerated() {
+      let old = earlier[port.hostPort]?.first { ($0.hostIP, $0.transport) == (port.hostIP, port.transport) }
+      let allowsIPv6 = port.hostIP.isEmpty || port.hostIP.contains(":")
+      result.ports[index].servesIPv6 = allowsIPv6 && (port.servesIPv6 || old?.servesIPv6 ?? true)
+    }
+    return result
+  }
+
+  /// A port that asks for a number gets the one that it had, else one that no service has.
+  private static func numberingPorts(
+    of template: TaskSpec, previous: TaskSpec?, in view: StoreView
   ) throws(WarrenError) -> TaskSpec {
     guard template.ports.contains(where: { $0.hostPort == 0 }) else { return template }
     let stored = view.services.flatMap { [$0.spec.task] + $0.revisions.map(\.task) }

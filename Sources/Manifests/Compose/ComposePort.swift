@@ -37,8 +37,8 @@ struct ComposePort {
   ) throws -> [PublishedPort] {
     let address = address.isEmpty ? defaultAddress : address.filter { $0 != "[" && $0 != "]" }
     let isWildcard = ["", "0.0.0.0", "::"].contains(address)
-    if transport.lowercased() == "sctp" || address.contains(":") && !isWildcard && network == .bridge {
-      try reading.leaveOut(value, "TCP and UDP ports are published on IPv4 addresses; use network_mode: host")
+    if transport.lowercased() == "sctp" {
+      try reading.leaveOut(value, "only TCP and UDP ports are published; use network_mode: host")
       return []
     }
     var ports = try pairs(reading).map { host, container in

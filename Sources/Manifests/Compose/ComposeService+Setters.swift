@@ -18,8 +18,10 @@ extension ComposeService {
       let ports = try value.list().flatMap {
         try ComposePort($0).ports(in: service.spec.task.network, defaultAddress: service.hostAddress, service.reading)
       }
-      // Files name a port once for 0.0.0.0 and once for [::].
-      service.spec.task.ports = ports.keepingLast {
+      // Files name a port once for 0.0.0.0 and once for [::], which serves both.
+      let both = ports.filter { $0.hostIP == "::" }
+      let needed = ports.filter { port in port.hostIP != "0.0.0.0" || !both.contains(where: port.conflicts) }
+      service.spec.task.ports = needed.keepingLast {
         "\(["0.0.0.0", "::"].contains($0.hostIP) ? "" : $0.hostIP) \($0.hostPort) \($0.containerPort) \($0.transport)"
       }
     },

@@ -8,6 +8,7 @@ extension PublishedPort {
       transport: try TransportProtocol(wire: wire.protocol, default: .tcp, field: "PublishedPort.protocol"))
     isMesh = wire.mesh
     isAssigned = wire.assigned
+    servesIPv6 = wire.ipv6
     unknown = UnknownFields(of: wire)
   }
 
@@ -19,6 +20,7 @@ extension PublishedPort {
       $0.protocol = Warren_V1_Protocol(transport)
       $0.mesh = isMesh
       $0.assigned = isAssigned
+      $0.ipv6 = servesIPv6
       $0.restore(unknown)
     }
   }

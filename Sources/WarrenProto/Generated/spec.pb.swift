@@ -1023,6 +1023,9 @@ package nonisolated struct Warren_V1_PublishedPort: Sendable {
   /// a manager chooses host_port; needs feature level 4
   package var assigned: Bool = false
 
+  /// a manager sets it for a port that is new; a worker below feature level 11 ignores it
+  package var ipv6: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2585,7 +2588,7 @@ nonisolated extension Warren_V1_GRPCProbe: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PublishedPort"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_ip\0\u{3}host_port\0\u{3}container_port\0\u{1}protocol\0\u{1}mesh\0\u{1}assigned\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_ip\0\u{3}host_port\0\u{3}container_port\0\u{1}protocol\0\u{1}mesh\0\u{1}assigned\0\u{1}ipv6\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2599,6 +2602,7 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularEnumField(value: &self.`protocol`) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.mesh) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.assigned) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.ipv6) }()
       default: break
       }
     }
@@ -2623,6 +2627,9 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
     if self.assigned != false {
       try visitor.visitSingularBoolField(value: self.assigned, fieldNumber: 6)
     }
+    if self.ipv6 != false {
+      try visitor.visitSingularBoolField(value: self.ipv6, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2633,6 +2640,7 @@ nonisolated extension Warren_V1_PublishedPort: SwiftProtobuf.Message, SwiftProto
     if lhs.`protocol` != rhs.`protocol` {return false}
     if lhs.mesh != rhs.mesh {return false}
     if lhs.assigned != rhs.assigned {return false}
+    if lhs.ipv6 != rhs.ipv6 {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -12,6 +12,7 @@ extension RandomModel {
     var value = PublishedPort(hostIP: text(), hostPort: port(), containerPort: port(), transport: pick([.tcp, .udp]))
     value.isMesh = bool()
     value.isAssigned = bool()
+    value.servesIPv6 = bool()
     value.unknown = unknown()
     return value
   }

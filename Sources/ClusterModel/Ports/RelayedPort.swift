@@ -1,0 +1,35 @@
+/// A published port as the node's relay serves it on IPv6: a line of the file that the daemon writes for it.
+package struct RelayedPort: Hashable, Sendable, CustomStringConvertible {
+  /// `::` for every address.
+  package let address: String
+  package let port: UInt16
+  package let isUDP: Bool
+  /// Its task learns the client's address from a PROXY header.
+  package let sendsHeader: Bool
+
+  /// Nil for a port that serves only IPv4.
+  /// - Parameter task: nil if it runs on another node.
+  package init?(_ published: PublishedPort, of task: TaskSpec?) {
+    guard published.servesIPv6 else { return nil }
+    address = published.isIPv6Only ? published.hostIP : "::"
+    port = published.hostPort
+    isUDP = published.transport == .udp
+    sendsHeader =
+      task?.isIngressProxy == true && !isUDP && [80, 443].contains(published.containerPort)
+      && task?.container.args.contains { $0.contains(IngressProxy.relaySource) } == true
+  }
+
+  package init?(line: some StringProtocol) {
+    let words = line.split(separator: " ")
+    guard words.count == 3, let port = UInt16(words[1]) else { return nil }
+    address = String(words[0])
+    self.port = port
+    isUDP = words[2] == "udp"
+    sendsHeader = words[2] == "proxy"
+  }
+
+  package var description: String { "\(address) \(port) \(isUDP ? "udp" : sendsHeader ? "proxy" : "tcp")" }
+
+  /// The IPv4 address of this node at which the kernel's rules lead the port to its tasks.
+  package var target: String { sendsHeader || address != "::" ? IngressProxy.relaySource : "127.0.0.1" }
+}

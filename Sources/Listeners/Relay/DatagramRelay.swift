@@ -1,0 +1,63 @@
+import NIOCore
+import NIOPosix
+
+/// Relays a UDP port. Each client gets a socket of its own, by which the answers find their way back.
+final class DatagramRelay: ChannelInboundHandler {
+  typealias InboundIn = AddressedEnvelope<ByteBuffer>
+
+  static let largestDatagram = 65_536
+  private static let mostClients = 4096
+
+  private final class Answers: ChannelInboundHandler {
+    typealias InboundIn = AddressedEnvelope<ByteBuffer>
+
+    private let listener: any Channel
+    private let client: SocketAddress
+
+    init(through listener: any Channel, to client: SocketAddress) {
+      self.listener = listener
+      self.client = client
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      guard listener.isWritable else { return }
+      listener.writeAndFlush(AddressedEnvelope(remoteAddress: client, data: unwrapInboundIn(data).data), promise: nil)
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+      if event is IdleStateHandler.IdleStateEvent { context.close(promise: nil) }
+    }
+
+    /// The next datagram then starts a new flow, which the kernel leads to a task that serves.
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+  }
+
+  private let target: SocketAddress
+  private var flows: [SocketAddress: EventLoopFuture<any Channel>] = [:]
+
+  init(to target: SocketAddress) { self.target = target }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    let datagram = unwrapInboundIn(data)
+    let client = datagram.remoteAddress
+    if flows[client] == nil, flows.count < Self.mostClients {
+      let flow = open(for: client, through: context.channel)
+      flows[client] = flow
+      flow.flatMap(\.closeFuture).assumeIsolated().whenComplete { _ in self.flows[client] = nil }
+    }
+    flows[client]?.whenSuccess { [target] flow in
+      if flow.isWritable { flow.writeAndFlush(AddressedEnvelope(remoteAddress: target, data: datagram.data), promise: nil) }
+    }
+  }
+
+  private func open(for client: SocketAddress, through listener: any Channel) -> EventLoopFuture<any Channel> {
+    DatagramBootstrap(group: listener.eventLoop)
+      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestDatagram))
+      .channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandlers(
+            IdleStateHandler(allTimeout: .seconds(120)), Answers(through: listener, to: client))
+        }
+      }.connect(to: target)
+  }
+}

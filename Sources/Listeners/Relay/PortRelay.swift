@@ -1,0 +1,62 @@
+import ClusterModel
+import Foundation
+import NIOCore
+import NIOPosix
+
+/// The process `warren relay FILE`, which leads a node's published ports from IPv6 to the same ports on IPv4.
+///
+/// Containers have no IPv6 address, and the kernel does not translate between the two. The process outlives the daemon,
+/// and ends when the file that lists its ports is gone.
+package enum PortRelay {
+  /// The first argument; `main` looks for it before anything else, to keep the process small.
+  package static let argument = "relay"
+
+  private struct Listener: Hashable {
+    let port: RelayedPort
+    let address: SocketAddress
+  }
+
+  /// - Returns: the exit code, or nil when this process is not the relay.
+  package static func run(_ arguments: [String]) -> Int32? {
+    guard arguments.count == 3, arguments[1] == argument, arguments[2].hasPrefix("/") else { return nil }
+    signal(SIGPIPE, SIG_IGN)
+    let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+    var channels: [Listener: any Channel] = [:]
+    while let text = try? String(contentsOfFile: arguments[2], encoding: .utf8) {
+      let wanted = Set(text.split(separator: "\n").compactMap { RelayedPort(line: $0) }.flatMap(listeners))
+      for listener in Set(channels.keys).subtracting(wanted) { try? channels.removeValue(forKey: listener)?.close().wait() }
+      // A port that another program has is tried again each time.
+      for listener in wanted where channels[listener] == nil { channels[listener] = try? bind(listener, on: loop).wait() }
+      usleep(500_000)
+    }
+    return 0
+  }
+
+  /// A UDP socket for each address, because an answer must come from the address that the client has sent to.
+  private static func listeners(for port: RelayedPort) -> [Listener] {
+    var addresses = [try? SocketAddress(ipAddress: port.address, port: 0)]
+    if port.isUDP, port.address == "::" { addresses = ((try? System.enumerateDevices()) ?? []).map(\.address) }
+    return addresses.compactMap { address in
+      guard var address, case .v6 = address else { return nil }
+      address.port = Int(port.port)
+      return Listener(port: port, address: address)
+    }
+  }
+
+  private static func bind(_ listener: Listener, on loop: any EventLoop) throws -> EventLoopFuture<any Channel> {
+    let target = try SocketAddress(ipAddress: listener.port.target, port: Int(listener.port.port))
+    let onlyIPv6 = ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only)
+    if listener.port.isUDP {
+      return DatagramBootstrap(group: loop).channelOption(onlyIPv6, value: 1)
+        .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DatagramRelay.largestDatagram))
+        .channelInitializer { channel in
+          channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(DatagramRelay(to: target)) }
+        }.bind(to: listener.address)
+    }
+    return ServerBootstrap(group: loop).serverChannelOption(onlyIPv6, value: 1)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1).serverChannelOption(.backlog, value: 1024)
+      .childChannelOption(.allowRemoteHalfClosure, value: true).childChannelOption(.socketOption(.so_keepalive), value: 1)
+      .childChannelInitializer { StreamRelay.connect($0, to: target, sendsHeader: listener.port.sendsHeader) }
+      .bind(to: listener.address)
+  }
+}

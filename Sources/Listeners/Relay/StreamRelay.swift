@@ -1,0 +1,78 @@
+import NIOCore
+import NIOPosix
+
+/// One end of a relayed TCP connection. It reads only while the other end can write.
+final class StreamRelay: ChannelDuplexHandler {
+  typealias InboundIn = ByteBuffer
+  typealias OutboundIn = ByteBuffer
+
+  /// The two refer to each other until either is removed.
+  private var other: StreamRelay?
+  private var context: ChannelHandlerContext?
+  private var hasPendingRead = false
+  private var hasInputEnded = false
+
+  /// The client is not read before the returned future has succeeded.
+  static func connect(_ client: any Channel, to target: SocketAddress, sendsHeader: Bool) -> EventLoopFuture<Void> {
+    // The kernel takes the target's own address as the source, by which the proxy trusts the header.
+    ClientBootstrap(group: client.eventLoop).channelOption(.allowRemoteHalfClosure, value: true)
+      .channelOption(.autoRead, value: false).connect(to: target).flatMapThrowing { server in
+        if sendsHeader, let from = client.remoteAddress, let to = client.localAddress {
+          // Version 1 of https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
+          let header = "PROXY TCP6 \(from.ipAddress ?? "") \(to.ipAddress ?? "") \(from.port ?? 0) \(to.port ?? 0)\r\n"
+          server.writeAndFlush(ByteBuffer(string: header), promise: nil)
+        }
+        let near = StreamRelay()
+        let far = StreamRelay()
+        near.other = far
+        far.other = near
+        try server.pipeline.syncOperations.addHandler(far)
+        do { try client.pipeline.syncOperations.addHandler(near) } catch {
+          server.close(promise: nil)
+          throw error
+        }
+      }
+  }
+
+  func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+
+  func handlerRemoved(context: ChannelHandlerContext) {
+    self.context = nil
+    other = nil
+  }
+
+  /// A server may speak first, but the client takes no data before it is active.
+  func channelActive(context: ChannelHandlerContext) {
+    _ = other?.context?.channel.setOption(.autoRead, value: true)
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) { other?.context?.write(data, promise: nil) }
+
+  func channelReadComplete(context: ChannelHandlerContext) { other?.context?.flush() }
+
+  func read(context: ChannelHandlerContext) {
+    if other?.context?.channel.isWritable == true { context.read() } else { hasPendingRead = true }
+  }
+
+  func channelWritabilityChanged(context: ChannelHandlerContext) {
+    guard context.channel.isWritable, let other, other.hasPendingRead else { return }
+    other.hasPendingRead = false
+    other.context?.read()
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    guard event as? ChannelEvent == .inputClosed else { return }
+    hasInputEnded = true
+    closeOther(other?.hasInputEnded == true ? .all : .output)
+  }
+
+  func channelInactive(context: ChannelHandlerContext) { closeOther(.all) }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+
+  /// After what has been written to it, which a close would drop.
+  private func closeOther(_ mode: CloseMode) {
+    guard let channel = other?.context?.channel else { return }
+    channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.close(mode: mode, promise: nil) }
+  }
+}
