@@ -33,6 +33,8 @@ package struct Cluster: Hashable, Sendable, Identifiable {
   package var ingress: IngressSettings?
   /// Grows whenever a service claims a host name, which makes a concurrent claim start over.
   package var hostClaims: UInt64 = 0
+  /// Nil until a private name is published.
+  package var privateAuthority: PrivateAuthority?
   package var unknown = UnknownFields()
 
   package init(id: ClusterID) { self.id = id }

@@ -4,6 +4,8 @@ import ClusterModel
 package struct OrderError: Error, Equatable {
   package enum Cause: String, Sendable, CaseIterable {
     case dns
+    /// The leader found no address for the name, and made no order.
+    case unresolved
     case port80 = "port-80"
     case wrongServer = "wrong-server"
     case caa
@@ -13,6 +15,7 @@ package struct OrderError: Error, Equatable {
     case account
     case unregistered
     case dnsProvider = "dns-provider"
+    case unknownProvider = "unknown-provider"
     case dnsRecord = "dns-record"
     case secret
     case legoMissing = "lego-missing"
@@ -63,6 +66,7 @@ package struct OrderError: Error, Equatable {
       // Some servers report a failed lookup as a failed connection.
       return ["could not resolve", "while resolving", "no such host"].contains { text.contains($0) } ? .dns : .port80
     case "unauthorized", "incorrectresponse", "tls": return usesDNS ? .dnsRecord : .wrongServer
+    case nil where text.contains("unrecognized dns provider"): return .unknownProvider
     case nil where usesDNS: return text.contains("time limit exceeded") ? .dnsRecord : .dnsProvider
     default: return .other
     }

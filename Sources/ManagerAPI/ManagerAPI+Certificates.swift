@@ -39,6 +39,7 @@ extension ManagerAPI {
     let (page, next) = try Pager(request.page).page(all, by: \.name) { $0 }
     return .with {
       $0.certificates = page
+      $0.privateAuthority = store.view.cluster?.privateAuthority?.certificate ?? ""
       $0.nextPageToken = next
     }
   }

@@ -139,7 +139,7 @@ enum FieldAccess {
     ListAuditResponse: records next_page_token
     ListBackupsResponse: destinations
     ListCertificatesRequest: page
-    ListCertificatesResponse: certificates next_page_token
+    ListCertificatesResponse: certificates next_page_token private_authority
     ListImagesRequest: node_id
     ListImagesResponse: images
     ListNetworksRequest: page

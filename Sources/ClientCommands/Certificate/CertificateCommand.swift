@@ -9,5 +9,6 @@ struct CertificateCommand: AsyncParsableCommand {
       note: "A name that a service publishes gets its certificate without these commands."),
     subcommands: [
       CertificateAdd.self, CertificateImport.self, CertificateList.self, CertificateRenew.self, CertificateDelete.self,
+      CertificateCA.self,
     ])
 }

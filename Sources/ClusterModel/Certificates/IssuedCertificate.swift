@@ -13,6 +13,8 @@ package struct IssuedCertificate: Hashable, Sendable {
   package var server = ""
   /// By the leader's clock.
   package var storedAt = Timestamp.epoch
+  /// When its server wants it renewed (RFC 9773); nil if it does not say.
+  package var renewAt: Timestamp?
 
   package init() {}
 }

@@ -9,6 +9,8 @@ package struct OrderFailure: Hashable, Sendable {
   package var lastAt = Timestamp.epoch
   /// A digest of the settings and the secret's version that the last one used. Others end the backoff.
   package var inputs = ""
+  /// Where its names pointed before the order; empty for nowhere, and nil if that is not known.
+  package var addresses: String?
 
   package init(since: Timestamp) { self.since = since }
 }

@@ -16,9 +16,19 @@ package enum HostName {
       if let why = label.whyNotDNSLabel { throw .invalid(what, "of its part \(label.quoted), \(why)", remedy) }
     }
     if labels.last?.allSatisfy(\.isNumber) == true { throw .invalid(what, "it is an IP address or a number", remedy) }
-    if labels.count < 2 { throw .invalid(what, "it has no domain", remedy) }
+    if labels.count < 2, isWildcard(name) { throw .invalid(what, "it has no domain", remedy) }
     return name
   }
 
   package static func isWildcard(_ name: String) -> Bool { name.hasPrefix("*.") }
+
+  /// No public authority issues for these: RFC 6761, RFC 6762 with its appendix G, RFC 8375, and ICANN's `internal`.
+  package static let privateDomains = [
+    "corp", "home", "home.arpa", "internal", "intranet", "lan", "local", "localdomain", "localhost", "private",
+  ]
+
+  /// - Parameter name: normalized.
+  package static func isPrivate(_ name: String) -> Bool {
+    !name.contains(".") || privateDomains.contains { name.hasSuffix(".\($0)") }
+  }
 }

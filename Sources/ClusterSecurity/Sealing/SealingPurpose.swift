@@ -8,6 +8,7 @@ package struct SealingPurpose: Hashable, Sendable {
   package static let nodeKey = SealingPurpose(text: "warren node key")
   package static let acmeAccountKey = SealingPurpose(text: "warren acme account key")
   package static let certificateKey = SealingPurpose(text: "warren certificate key")
+  package static let privateAuthorityKey = SealingPurpose(text: "warren private authority key")
   package static let backupCredentials = SealingPurpose(text: "warren backup credentials")
   package static let ingressRecord = SealingPurpose(text: "warren ingress record")
   package static let backupPlan = SealingPurpose(text: "warren backup plan")

@@ -67,9 +67,11 @@ struct CertificateBundle {
     for case .dnsName(let text) in (try? leaf.extensions.subjectAlternativeNames) ?? SubjectAlternativeNames() {
       if let name = try? HostName.normalized(text), !issued.names.contains(name) { issued.names.append(name) }
     }
+    // The first names the certificate, and many have `localhost` beside their real names.
+    issued.names = issued.names.filter { $0.contains(".") } + issued.names.filter { !$0.contains(".") }
     if issued.names.isEmpty {
       throw .invalid(
-        Self.badChain, "it has no host name with a domain among its subject alternative names",
+        Self.badChain, "it has no host name among its subject alternative names",
         "issue it with subjectAltName=DNS:NAME, because clients ignore the common name")
     }
     if let usages = try? leaf.extensions.extendedKeyUsage, !usages.contains(.serverAuth), !usages.contains(.any) {

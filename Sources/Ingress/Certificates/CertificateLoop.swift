@@ -33,10 +33,11 @@ package actor CertificateLoop {
   package func run() async {
     try? await loops.clock.sleep(for: Self.step)
     await withDiscardingTaskGroup { group in
+      group.addTask { await CertificateWatch(loops: self.loops, client: self.client).run() }
       await LeaderLoop("order-certificates", in: loops).run {
         for order in try await plan() {
           running.insert(order.certificate.id)
-          group.addTask { await self.perform(order) }
+          group.addTask { await self.perform(self.lookedUp(order)) }
         }
         return .again(after: Self.step)
       }
@@ -58,12 +59,21 @@ package actor CertificateLoop {
     }
   }
 
+  private func lookedUp(_ order: StartedOrder) async -> StartedOrder {
+    var order = order
+    if order.certificate.dns == nil { order.addresses = await client.addresses(of: order.certificate.names) }
+    return order
+  }
+
   private func perform(_ order: StartedOrder) async {
     defer { running.remove(order.certificate.id) }
     var fields: Logger.Metadata = ["name": "\(order.certificate.name)"]
     loops.logger.info("certificate.ordering", metadata: fields)
     let result: Result<IssuedCertificate, OrderError>
     do {
+      // The leader's DNS may not be the world's, so it delays only the first two attempts.
+      let isEarly = order.certificate.issued == nil && order.certificate.failure?.count ?? 0 < 2 && !order.wasRequested
+      if order.addresses == "", isEarly { throw OrderError(.unresolved) }
       result = .success(try await withCancellation(when: { await self.obsolete(order) }, { try await self.get(order) }))
     } catch {
       if Task.isCancelled { return }

@@ -11,6 +11,9 @@ struct StartedOrder: Sendable {
   let settings: IngressSettings
   let account: ACMEAccount
   let inputs: String
+  var wasRequested = false
+  /// See `OrderFailure.addresses`.
+  var addresses: String?
 }
 
 /// The leader's writes around orders.
@@ -42,6 +45,16 @@ enum CertificateOrders {
     for name in planner.missing {
       try transaction.put(IngressCertificate(id: .random(), names: [name], source: .automatic))
     }
+    let due = OrderPlanner(transaction.view, now: now).duePrivateCertificates.prefix(20)
+    if due.isEmpty { return }
+    let issuer = try PrivateIssuer(for: due.flatMap(\.names), sealer: sealer, now: now, in: &transaction)
+    for var certificate in due {
+      certificate.issued = try issuer.issue(for: certificate.names).sealed(by: sealer, in: transaction.view, now: now)
+      certificate.issued?.server = PrivateAuthority.server
+      certificate.failure = nil
+      certificate.isRequested = false
+      try transaction.put(certificate)
+    }
   }
 
   /// Each order counts as a failure until its result is stored, so a crash cannot get around the limits.
@@ -54,13 +67,15 @@ enum CertificateOrders {
     for var certificate in planner.ordersToStart(proxiesAnswer: proxiesAnswer, hasLego: hasLego) {
       guard var account = transaction.view.acmeAccount else { break }
       certificate.isOrdering = true
-      certificate.isRequested = false
+      let wasRequested = exchange(&certificate.isRequested, with: false)
       account.orders.removeAll { !OrderLimits.stillCounts($0, at: now) }
       account.orders.append(.init(names: certificate.names.sorted(), server: settings.acmeServer, startedAt: now))
       try transaction.put(certificate)
       try transaction.put(account)
       let inputs = transaction.view.orderInputs(of: certificate)
-      started.append(StartedOrder(certificate: certificate, settings: settings, account: account, inputs: inputs))
+      started.append(
+        StartedOrder(
+          certificate: certificate, settings: settings, account: account, inputs: inputs, wasRequested: wasRequested))
     }
     return started
   }
@@ -78,7 +93,9 @@ enum CertificateOrders {
       case .success(let issued): account.orders[index].lifetime = issued.lifetime
       case .failure(let error):
         // These end before the server validates anything.
-        let uncounted: [OrderError.Cause] = [.legoMissing, .secret, .acmeServer, .dnsProvider]
+        let uncounted: [OrderError.Cause] = [
+          .legoMissing, .secret, .acmeServer, .dnsProvider, .unknownProvider, .unresolved,
+        ]
         if uncounted.contains(error.cause) { account.orders.remove(at: index) }
       }
       try transaction.put(account)
@@ -91,7 +108,9 @@ enum CertificateOrders {
       certificate.issued = issued
       certificate.failure = nil
       if order.inputs == transaction.view.orderInputs(of: certificate) { certificate.isRequested = false }
-    case .failure(let error): certificate.fail(error, inputs: order.inputs, at: now)
+    case .failure(let error):
+      certificate.fail(error, inputs: order.inputs, at: now)
+      certificate.failure?.addresses = order.addresses
     }
     try transaction.put(certificate)
   }

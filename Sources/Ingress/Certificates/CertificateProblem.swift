@@ -19,7 +19,7 @@ extension CertificateProblem {
     let secret = certificate.dns?.secret ?? ""
     let reason: String
     switch failure.knownCause {
-    case .dns:
+    case .dns, .unresolved:
       reason = "DNS has no usable address for the name"
       nextStep = "point an A record at the cluster" + retry
     case .port80:
@@ -46,6 +46,11 @@ extension CertificateProblem {
     case .dnsProvider:
       reason = "DNS provider \(certificate.dns?.provider ?? "") did not create the record"
       nextStep = "check the provider's code, and its variables in secret \(secret)" + retry
+    case .unknownProvider:
+      reason = "the leader's lego has no DNS provider \(certificate.dns?.provider ?? "")"
+      nextStep =
+        "check the code; Debian's lego lacks many that it lists, so install lego's own release on every manager "
+        + "(https://go-acme.github.io/lego/installation/)" + retry
     case .dnsRecord:
       reason = "the challenge's TXT record did not appear in DNS"
       nextStep = "check that the provider hosts the zone, and --dns-resolver" + retry
@@ -63,13 +68,16 @@ extension CertificateProblem {
       nextStep = "correct what 'warren status' quotes" + retry
     }
     summary = "the order of certificate \(certificate.name) failed: \(reason)"
+    guard failure.dependsOnAddress, let addresses = failure.addresses else { return }
+    summary += addresses.isEmpty ? "" : "; the name points at \(addresses)"
+    nextStep += "; a change in DNS starts a new order by itself"
   }
 }
 
 extension OrderPlanner {
   /// Nil if the name is about to get an automatic certificate.
   package func problem(ofUncovered name: String) -> CertificateProblem? {
-    let isWildcard = HostName.isWildcard(name)
+    let isWildcard = HostName.isWildcard(name) && !isIssuedHere(name)
     guard isWildcard || view.certificates.count >= Self.mostCertificates else { return nil }
     let reason = isWildcard ? "a wildcard needs a DNS provider" : "the limit is \(Self.mostCertificates) certificates"
     return CertificateProblem(

@@ -48,4 +48,6 @@ enum OrderLimits {
 
 extension OrderFailure {
   var knownCause: OrderError.Cause { OrderError.Cause(rawValue: cause) ?? .other }
+  /// Whether a change of an A or AAAA record may have mended it.
+  var dependsOnAddress: Bool { [.dns, .unresolved, .port80, .wrongServer].contains(knownCause) }
 }

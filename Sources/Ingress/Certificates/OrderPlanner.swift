@@ -3,6 +3,7 @@ package import ClusterStore
 import Crypto
 import FoundationEssentials
 import Lego
+import ManagerCore
 
 /// Decides which certificates the cluster needs, and when each is ordered. Pure: any leader comes to the same plan.
 package struct OrderPlanner {
@@ -30,7 +31,7 @@ package struct OrderPlanner {
 
   /// The names that get an automatic certificate.
   var missing: [String] {
-    let names = Set(uncovered.map(\.name)).filter { !HostName.isWildcard($0) }
+    let names = Set(uncovered.map(\.name)).filter { !HostName.isWildcard($0) || isIssuedHere($0) }
     return Array(names.sorted().prefix(max(0, Self.mostCertificates - view.certificates.count)))
   }
 
@@ -51,11 +52,24 @@ package struct OrderPlanner {
     }
   }
 
+  func isIssuedHere(_ name: String) -> Bool { HostName.isPrivate(name) && view.supports(.verification) }
+
+  /// A private ACME server keeps the names that it has issued for, and those that were added for it.
+  func isIssuedHere(_ certificate: IngressCertificate) -> Bool {
+    certificate.source == .automatic && certificate.names.allSatisfy(isIssuedHere)
+      && certificate.issued?.server != server
+  }
+
+  /// Those that the cluster's own authority has to issue now.
+  var duePrivateCertificates: [IngressCertificate] {
+    view.certificates.filter { isIssuedHere($0) && !$0.isOrdering && dueTime(of: $0).map { $0 <= now } == true }
+  }
+
   /// One order at a time for each kind of challenge, so that a slow DNS provider delays no other name.
   /// - Parameter proxiesAnswer: whether an HTTP challenge would succeed.
   func ordersToStart(proxiesAnswer: Bool, hasLego: Bool) -> [IngressCertificate] {
     let due = view.certificates.filter {
-      guard let time = dueTime(of: $0) else { return false }
+      guard !isIssuedHere($0), let time = dueTime(of: $0) else { return false }
       return (time <= now || hasLego && $0.failure?.knownCause == .legoMissing) && limit(of: $0) <= now
     }
     return (proxiesAnswer ? [true, false] : [true]).compactMap { usesDNS in
@@ -68,6 +82,12 @@ package struct OrderPlanner {
   func dueTime(of certificate: IngressCertificate) -> Timestamp? {
     guard certificate.source != .imported, isWanted(certificate) else { return nil }
     if certificate.isRequested { return now }
+    if isIssuedHere(certificate) {
+      // It would not be valid yet if it was issued while the clock was ahead.
+      guard let issued = certificate.issued, issued.server == PrivateAuthority.server, issued.notBefore <= now
+      else { return now }
+      return issued.renewalTime
+    }
     if let failure = certificate.failure {
       if failure.inputs != view.orderInputs(of: certificate) { return now }
       return failure.lastAt + OrderLimits.backoff(after: failure, lifetime: certificate.issued?.lifetime)
@@ -76,11 +96,14 @@ package struct OrderPlanner {
     // Trying a staging server must not replace certificates that browsers trust.
     if issued.server != server, !server.contains("staging") { return now }
     // With a clock that is far ahead, every new certificate would be due at once.
-    return issued.arrivedDue(by: now) ? issued.storedAt + issued.lifetime / 3 : issued.renewalTime
+    if issued.arrivedDue(by: now) { return issued.storedAt + issued.lifetime / 3 }
+    // A later time would leave less room for failures, and would raise the warning of an expiry.
+    return min(issued.renewAt ?? issued.renewalTime, issued.notBefore + issued.lifetime / 4 * 3)
   }
 
   func limit(of certificate: IngressCertificate) -> Timestamp {
-    OrderLimits.earliest(for: certificate.names, at: server, after: view.acmeAccount?.orders ?? [])
+    if isIssuedHere(certificate) { return .epoch }
+    return OrderLimits.earliest(for: certificate.names, at: server, after: view.acmeAccount?.orders ?? [])
   }
 
   private var server: String { view.cluster?.ingress?.acmeServer ?? "" }

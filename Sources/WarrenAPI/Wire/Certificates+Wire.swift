@@ -61,6 +61,7 @@ extension IssuedCertificate {
     serial = wire.serial
     server = wire.server
     storedAt = Timestamp(wire: wire.storedAt)
+    if wire.hasRenewAt { renewAt = Timestamp(wire: wire.renewAt) }
   }
 
   var wire: Warren_V1_CertificateChain {
@@ -74,6 +75,7 @@ extension IssuedCertificate {
       $0.serial = serial
       $0.server = server
       $0.storedAt = storedAt.wire
+      if let renewAt { $0.renewAt = renewAt.wire }
     }
   }
 }
@@ -86,6 +88,7 @@ extension OrderFailure {
     count = Int(wire.count)
     lastAt = Timestamp(wire: wire.lastAt)
     inputs = wire.inputs
+    if wire.hasAddresses { addresses = wire.addresses }
   }
 
   var wire: Warren_V1_OrderFailure {
@@ -96,6 +99,7 @@ extension OrderFailure {
       $0.since = since.wire
       $0.lastAt = lastAt.wire
       $0.inputs = inputs
+      if let addresses { $0.addresses = addresses }
     }
   }
 }

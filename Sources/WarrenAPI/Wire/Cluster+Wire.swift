@@ -1,4 +1,5 @@
 package import ClusterModel
+import FoundationEssentials
 import SwiftProtobuf
 package import WarrenProto
 
@@ -28,6 +29,11 @@ extension Cluster {
     contexts = wire.contexts.map(ContextRecord.init(wire:))
     if wire.hasIngress { ingress = IngressSettings(wire: wire.ingress) }
     hostClaims = wire.hostClaims
+    if wire.hasPrivateAuthority {
+      let authority = wire.privateAuthority
+      privateAuthority = PrivateAuthority(
+        certificate: authority.certificate, sealedKey: Array(authority.sealedKey), singleLabels: authority.singleLabels)
+    }
     unknown = UnknownFields(of: wire)
   }
 
@@ -57,6 +63,11 @@ extension Cluster {
     message.contexts = contexts.map(\.wire)
     if let ingress { message.ingress = ingress.wire }
     message.hostClaims = hostClaims
+    if let privateAuthority {
+      message.privateAuthority.certificate = privateAuthority.certificate
+      message.privateAuthority.sealedKey = Data(privateAuthority.sealedKey)
+      message.privateAuthority.singleLabels = privateAuthority.singleLabels
+    }
     message.restore(unknown)
     return message
   }

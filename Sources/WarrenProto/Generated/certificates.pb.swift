@@ -209,6 +209,16 @@ package nonisolated struct Warren_V1_CertificateChain: Sendable {
   /// Clears the value of `storedAt`. Subsequent reads from it will return its default value.
   package mutating func clearStoredAt() {self._storedAt = nil}
 
+  /// From the server's renewal information (RFC 9773); absent if it has none.
+  package var renewAt: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_renewAt ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_renewAt = newValue}
+  }
+  /// Returns true if `renewAt` has been explicitly set.
+  package var hasRenewAt: Bool {self._renewAt != nil}
+  /// Clears the value of `renewAt`. Subsequent reads from it will return its default value.
+  package mutating func clearRenewAt() {self._renewAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -216,6 +226,7 @@ package nonisolated struct Warren_V1_CertificateChain: Sendable {
   fileprivate var _notBefore: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _notAfter: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _storedAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _renewAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 package nonisolated struct Warren_V1_OrderFailure: Sendable {
@@ -249,12 +260,23 @@ package nonisolated struct Warren_V1_OrderFailure: Sendable {
 
   package var inputs: String = String()
 
+  /// Where its names pointed before the order; absent if the leader could not look them up.
+  package var addresses: String {
+    get {_addresses ?? String()}
+    set {_addresses = newValue}
+  }
+  /// Returns true if `addresses` has been explicitly set.
+  package var hasAddresses: Bool {self._addresses != nil}
+  /// Clears the value of `addresses`. Subsequent reads from it will return its default value.
+  package mutating func clearAddresses() {self._addresses = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _lastAt: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _addresses: String? = nil
 }
 
 package nonisolated struct Warren_V1_ACMEAccount: Sendable {
@@ -551,6 +573,9 @@ package nonisolated struct Warren_V1_ListCertificatesResponse: Sendable {
 
   package var nextPageToken: String = String()
 
+  /// PEM; empty until a private name is published
+  package var privateAuthority: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -801,7 +826,7 @@ nonisolated extension Warren_V1_DNSChallenge: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CertificateChain"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chain\0\u{3}sealed_key\0\u{1}names\0\u{3}not_before\0\u{3}not_after\0\u{1}issuer\0\u{1}serial\0\u{1}server\0\u{3}stored_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chain\0\u{3}sealed_key\0\u{1}names\0\u{3}not_before\0\u{3}not_after\0\u{1}issuer\0\u{1}serial\0\u{1}server\0\u{3}stored_at\0\u{3}renew_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -818,6 +843,7 @@ nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftPr
       case 7: try { try decoder.decodeSingularStringField(value: &self.serial) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.server) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._storedAt) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._renewAt) }()
       default: break
       }
     }
@@ -855,6 +881,9 @@ nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftPr
     try { if let v = self._storedAt {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    try { if let v = self._renewAt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -868,6 +897,7 @@ nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftPr
     if lhs.serial != rhs.serial {return false}
     if lhs.server != rhs.server {return false}
     if lhs._storedAt != rhs._storedAt {return false}
+    if lhs._renewAt != rhs._renewAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -875,7 +905,7 @@ nonisolated extension Warren_V1_CertificateChain: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Warren_V1_OrderFailure: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OrderFailure"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cause\0\u{1}detail\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{1}inputs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cause\0\u{1}detail\0\u{1}count\0\u{1}since\0\u{3}last_at\0\u{1}inputs\0\u{1}addresses\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -889,6 +919,7 @@ nonisolated extension Warren_V1_OrderFailure: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._lastAt) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.inputs) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self._addresses) }()
       default: break
       }
     }
@@ -917,6 +948,9 @@ nonisolated extension Warren_V1_OrderFailure: SwiftProtobuf.Message, SwiftProtob
     if !self.inputs.isEmpty {
       try visitor.visitSingularStringField(value: self.inputs, fieldNumber: 6)
     }
+    try { if let v = self._addresses {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -927,6 +961,7 @@ nonisolated extension Warren_V1_OrderFailure: SwiftProtobuf.Message, SwiftProtob
     if lhs._since != rhs._since {return false}
     if lhs._lastAt != rhs._lastAt {return false}
     if lhs.inputs != rhs.inputs {return false}
+    if lhs._addresses != rhs._addresses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1408,7 +1443,7 @@ nonisolated extension Warren_V1_ListCertificatesRequest: SwiftProtobuf.Message, 
 
 nonisolated extension Warren_V1_ListCertificatesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListCertificatesResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificates\0\u{3}next_page_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificates\0\u{3}next_page_token\0\u{3}private_authority\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1418,6 +1453,7 @@ nonisolated extension Warren_V1_ListCertificatesResponse: SwiftProtobuf.Message,
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.certificates) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.privateAuthority) }()
       default: break
       }
     }
@@ -1430,12 +1466,16 @@ nonisolated extension Warren_V1_ListCertificatesResponse: SwiftProtobuf.Message,
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if !self.privateAuthority.isEmpty {
+      try visitor.visitSingularStringField(value: self.privateAuthority, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Warren_V1_ListCertificatesResponse, rhs: Warren_V1_ListCertificatesResponse) -> Bool {
     if lhs.certificates != rhs.certificates {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.privateAuthority != rhs.privateAuthority {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -198,11 +198,40 @@ package nonisolated struct Warren_V1_Cluster: @unchecked Sendable {
     set {_uniqueStorage()._hostClaims = newValue}
   }
 
+  /// needs feature level 11
+  package var privateAuthority: Warren_V1_PrivateAuthority {
+    get {_storage._privateAuthority ?? Warren_V1_PrivateAuthority()}
+    set {_uniqueStorage()._privateAuthority = newValue}
+  }
+  /// Returns true if `privateAuthority` has been explicitly set.
+  package var hasPrivateAuthority: Bool {_storage._privateAuthority != nil}
+  /// Clears the value of `privateAuthority`. Subsequent reads from it will return its default value.
+  package mutating func clearPrivateAuthority() {_uniqueStorage()._privateAuthority = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Signs the ingress's certificates for private names.
+package nonisolated struct Warren_V1_PrivateAuthority: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// PEM
+  package var certificate: String = String()
+
+  package var sealedKey: Data = Data()
+
+  /// the names without a domain that the certificate permits
+  package var singleLabels: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A manager that was given up with its group. It is told so when it comes back.
@@ -842,7 +871,7 @@ nonisolated extension Warren_V1_Suffrage: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Cluster"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}meta\0\u{1}authority\0\u{1}revoked\0\u{3}last_member_id\0\u{3}removed_keys\0\u{1}founder\0\u{3}former_managers\0\u{3}restored_from\0\u{3}restored_at\0\u{3}feature_level\0\u{1}range\0\u{3}requested_range\0\u{3}verifies_data\0\u{3}discarded_volumes\0\u{2}\u{19}silences\0\u{1}contexts\0\u{2}c\u{1}ingress\0\u{3}host_claims\0\u{3}private_authority\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -864,6 +893,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
     var _contexts: [Warren_V1_ContextRecord] = []
     var _ingress: Warren_V1_IngressSettings? = nil
     var _hostClaims: UInt64 = 0
+    var _privateAuthority: Warren_V1_PrivateAuthority? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -893,6 +923,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       _contexts = source._contexts
       _ingress = source._ingress
       _hostClaims = source._hostClaims
+      _privateAuthority = source._privateAuthority
     }
   }
 
@@ -930,6 +961,7 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._contexts) }()
         case 140: try { try decoder.decodeSingularMessageField(value: &_storage._ingress) }()
         case 141: try { try decoder.decodeSingularUInt64Field(value: &_storage._hostClaims) }()
+        case 142: try { try decoder.decodeSingularMessageField(value: &_storage._privateAuthority) }()
         default: break
         }
       }
@@ -999,6 +1031,9 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._hostClaims != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._hostClaims, fieldNumber: 141)
       }
+      try { if let v = _storage._privateAuthority {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 142)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1027,10 +1062,51 @@ nonisolated extension Warren_V1_Cluster: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._contexts != rhs_storage._contexts {return false}
         if _storage._ingress != rhs_storage._ingress {return false}
         if _storage._hostClaims != rhs_storage._hostClaims {return false}
+        if _storage._privateAuthority != rhs_storage._privateAuthority {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Warren_V1_PrivateAuthority: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PrivateAuthority"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0\u{3}sealed_key\0\u{3}single_labels\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.certificate) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.sealedKey) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.singleLabels) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.certificate.isEmpty {
+      try visitor.visitSingularStringField(value: self.certificate, fieldNumber: 1)
+    }
+    if !self.sealedKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sealedKey, fieldNumber: 2)
+    }
+    if !self.singleLabels.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.singleLabels, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Warren_V1_PrivateAuthority, rhs: Warren_V1_PrivateAuthority) -> Bool {
+    if lhs.certificate != rhs.certificate {return false}
+    if lhs.sealedKey != rhs.sealedKey {return false}
+    if lhs.singleLabels != rhs.singleLabels {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -49,6 +49,7 @@ extension RandomModel {
     value.serial = text()
     value.server = text()
     value.storedAt = time()
+    value.renewAt = optional { $0.time() }
     return value
   }
 
@@ -59,6 +60,7 @@ extension RandomModel {
     value.count = count()
     value.lastAt = time()
     value.inputs = text()
+    value.addresses = optional { $0.text() }
     return value
   }
 }

@@ -61,6 +61,9 @@ extension RandomModel {
     value.silences = list { AlertSilence(.init($0.text(), $0.text()), until: $0.time()) }
     value.ingress = optional { $0.ingressSettings() }
     value.hostClaims = uint64()
+    value.privateAuthority = optional {
+      PrivateAuthority(certificate: $0.text(), sealedKey: Array($0.text().utf8), singleLabels: $0.texts())
+    }
     value.contexts = list { ContextRecord(name: $0.text(), serial: $0.text(), expiresAt: $0.time()) }
     value.unknown = unknown()
     return value
