@@ -276,7 +276,11 @@ extension AuditRecord: StoreObject {
 
   /// No update makes a refusal of a record, so it stays in its list.
   package static func reindex(_ view: inout StoreView, old: Self?, new: Self?) {
-    view[keyPath: (old ?? new)?.result == .denied ? \.refusalAges : \.auditAges].move(old?.id, to: new?.id)
+    if (old ?? new)?.result == .denied {
+      view.refusalAges.move(old?.id, to: new?.id)
+    } else {
+      view.auditAges.move(old?.id, to: new?.id)
+    }
   }
 }
 

@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// Sees every transaction of one API call before it is proposed, whichever code makes it.
 package protocol TransactionReviewer: Sendable {
   /// See `StoreTransaction.caller`.

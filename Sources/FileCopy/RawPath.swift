@@ -1,5 +1,5 @@
 /// A file's name or path. Not a string, because names need not be UTF-8.
-package package typealias RawPath = [UInt8]
+package typealias RawPath = [UInt8]
 
 extension RawPath {
   static let slash = UInt8(ascii: "/")

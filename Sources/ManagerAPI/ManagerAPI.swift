@@ -107,7 +107,8 @@ extension SerialIterator {
   convenience init(over source: Source) { self.init(source.makeAsyncIterator()) }
 
   /// The rest of the elements, after one that was read ahead; nil if that was the end.
-  func resumed(with first: Source.Element?) -> RPCAsyncSequence<Source.Element, any Error> {
+  func resumed(with first: Source.Element?) -> RPCAsyncSequence<Source.Element, any Error>
+  where Source: SendableMetatype {
     let unread = NIOLockedValueBox(first)
     let hasEnded = first == nil
     return RPCAsyncSequence(

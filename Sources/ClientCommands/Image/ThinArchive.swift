@@ -1,5 +1,5 @@
 import ClusterModel
-import Crypto
+import struct Crypto.SHA256
 import FileCopy
 import OCI
 

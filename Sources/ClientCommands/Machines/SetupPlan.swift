@@ -28,7 +28,7 @@ struct SetupPlan {
   init(
     _ machines: [Machine], managers: Int, cluster: ClusterID?, packages: [WarrenPackage], network: IPv4Subnet?,
     id: NodeID? = nil
-  ) throws(WarrenError) {
+  ) throws {
     for (index, machine) in machines.enumerated() {
       try machine.requireSupported()
       if let twin = nodes.first(where: { $0.machine.fingerprint == machine.fingerprint }) {
@@ -55,7 +55,7 @@ struct SetupPlan {
   }
 
   /// Cloned machines often share a host name. They are then named as the user has named them.
-  private static func name(for machine: Machine, among all: [Machine]) throws(WarrenError) -> NodeID {
+  private static func name(for machine: Machine, among all: [Machine]) throws -> NodeID {
     let isUnique = all.count { $0.hostname == machine.hostname } == 1 && machine.hostname != "localhost"
     let port = machine.destination.port.map { "-\($0)" } ?? ""
     let names = (isUnique ? [machine.hostname] : []) + [machine.destination.host + port]

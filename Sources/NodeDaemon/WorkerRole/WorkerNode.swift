@@ -61,6 +61,7 @@ struct WorkerNode: Service {
       client: client, registry: registry,
       owner: "\(cluster)/\(nodeID)", logger: logger)
     let network = NodeNetwork(configuration: try configuration.network(), logger: logger)
+    await network.firewall.relayIPv6(with: try Self.ownProgram())
     let key = try MeshKey(dataDirectory: data)
     let resolver = ResolverSupervisor(
       program: try Self.ownProgram(), path: network.configuration.runPath("names"), servers: configuration.nameServers, logger: logger)
