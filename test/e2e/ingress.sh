@@ -10,10 +10,21 @@
 # address_of HOST: an address is printed as it is.
 address_of() { cat "$FLEET/$FABRIC-$1/address" 2>/dev/null || echo "$1"; }
 
+traefik_name() {
+  sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/ClusterModel/Ingress/IngressProxy.swift"
+}
+
+ipv6_of() { address_of "$1" | sed 's/.*\./fd00:250::/'; }
+# add_ipv6 HOST...: until they reboot.
+add_ipv6() {
+  local host
+  for host in "$@"; do on "$host" ip address add "$(ipv6_of "$host")/64" dev eth0 nodad; done
+}
+
 # Prints the path of the image, which is built once.
 traefik_image() (
   set -e
-  name=$(sed -n 's/.*defaultImage = "\(.*\)"/\1/p' "$E2E/../../Sources/ClusterModel/Ingress/IngressProxy.swift")
+  name=$(traefik_name)
   traefik=$(program traefik3)
   image=$(realpath -m "$E2E/../../.build/programs/${name/:/-}.tar")
   exec 9>"$image.lock"

@@ -5,27 +5,27 @@ for library in fleet probes programs servers; do
   # shellcheck source=/dev/null
   source "$E2E/$library.sh"
 done
-fleet_up a b c laptop
-for host in a b c; do check "$host is a fresh server" server $host; done
+fleet_up h1 h2 h3 laptop
+for host in h1 h2 h3; do check "$host is a fresh server" server $host; done
 laptop_up
-on c hostname b
-create() { laptop cluster create prod me@a root@b me@c "$@"; }
+on h3 hostname h2
+create() { laptop cluster create prod me@h1 root@h2 me@h3 "$@"; }
 
 check "without a yes it shows its plan" refuses 1 'install Warren' create </dev/null
-check "and has changed nothing" on a test ! -e /usr/bin/warren
-check "one machine under two names is refused" refuses 1 'are one machine' laptop cluster create x me@a me@10.250.0.11
-on a iptables -A INPUT -s 10.250.0.13 -p tcp --dport 7946 -j DROP
+check "and has changed nothing" on h1 test ! -e /usr/bin/warren
+check "one machine under two names is refused" refuses 1 'are one machine' laptop cluster create x me@h1 me@10.250.0.11
+on h1 iptables -A INPUT -s 10.250.0.13 -p tcp --dport 7946 -j DROP
 check "a blocked port is named with both ends" refuses 1 \
-  'TCP port 7946 of a (10.250.0.11) is not reachable from c (10.250.0.13)' create --yes
-on a iptables -F INPUT
-on c iptables -A INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
-check "a machine that has dropped out is named" refuses 5 'me@c' create --yes
-on c iptables -F INPUT
+  'TCP port 7946 of h1 (10.250.0.11) is not reachable from h3 (10.250.0.13)' create --yes
+on h1 iptables -F INPUT
+on h3 iptables -A INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
+check "a machine that has dropped out is named" refuses 5 'me@h3' create --yes
+on h3 iptables -F INPUT
 check "the same command goes on" says 'Cluster created' create --yes
 nodes() { laptop node list -o json | jq -r '[.[] | "\(.id):\(.roles | length):\(.state)"] | join(" ")'; }
 check "with three managers, and the twins told apart" equal "$(nodes)" \
-  "a:2:NODE_STATE_READY b:2:NODE_STATE_READY c:2:NODE_STATE_READY"
-check "a node of another cluster is left alone" refuses 1 'is node b of cluster' laptop cluster create other root@b -y
+  "h1:2:NODE_STATE_READY h2:2:NODE_STATE_READY h3:2:NODE_STATE_READY"
+check "a node of another cluster is left alone" refuses 1 'is node h2 of cluster' laptop cluster create other root@h2 -y
 
 project=$MACHINE/app
 mkdir -p "$project"
@@ -43,7 +43,7 @@ services:
     deploy: {replicas: 3, update_config: {monitor: 0s, parallelism: 0}}
 END
 up() { laptop compose -f "$project/compose.yaml" up -d --build; }
-serves() { for host in a b c; do equal "$(on laptop curl -fsS -m 3 "http://$host:8088/")" "$1" || return 1; done; }
+serves() { for host in h1 h2 h3; do equal "$(on laptop curl -fsS -m 3 "http://$host:8088/")" "$1" || return 1; done; }
 sent() { on laptop cat /sys/class/net/eth0/statistics/tx_bytes; }
 check "compose up builds and deploys" up
 check "the application answers on each machine" eventually 20 serves one
@@ -55,11 +55,11 @@ check "and reaches every machine" eventually 20 serves two
 check "exec works" says two laptop service exec app_web -- /busybox cat /index.html
 check "and cp" laptop service cp app_web:/large "$MACHINE/large"
 check "which is exact" cmp "$project/large" "$MACHINE/large"
-check "the audit log names the user" says 'me@a' laptop audit --by me
+check "the audit log names the user" says 'me@h1' laptop audit --by me
 
-containers() { for host in a b c; do on $host pgrep -x busybox; done; }
+containers() { for host in h1 h2 h3; do on $host pgrep -x busybox; done; }
 before=$(containers)
 check "an upgrade restarts each daemon in turn" says 'Every node runs' laptop cluster upgrade --reinstall --yes
 check "and no container" equal "$(containers)" "$before"
-fleet_power_off a
+fleet_power_off h1
 check "the context turns to the next manager" eventually 40 laptop service list

@@ -1,0 +1,92 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# suite: test-all
+# The holder of the floating address is half gone, and the clients reach the two hosts that serve.
+# shellcheck source=test/e2e/floating-address.sh
+source "$E2E/floating-address.sh"
+# shellcheck source=test/e2e/failovers.sh
+source "$E2E/failovers.sh"
+lan_up h1 h2 h3
+add_ipv6 h1 h2 h3 ca
+check "a cluster begins" starts h1 cluster init --node-id h1
+for host in h2 h3; do
+  check "$host joins" starts $host manager join --leader h1:8080 --node-id $host \
+    --token "$(api cluster join-token manager -q)"
+done
+check "Traefik is loaded" load_traefik h1 h2 h3
+check "and the application" load_image h1 h2 h3
+check "a database has a name" service db --mount rows:/d --https db.lan:80
+check "and a standby" api volume update rows --standby --every 2s --failover auto
+check "the address is set" enable_ingress --address "$FLOATING"
+prints_root() { api certificate ca >"$MACHINE/root.pem"; }
+check "the client trusts the cluster" eventually 30 prints_root
+
+# settle on|off: the database is on the address's holder, or not. Sets $holder and $others.
+settle() {
+  eventually 120 all_are_back && eventually 120 standby_is rows .autoReady && eventually 60 has_one_holder || return 1
+  holder=$(holders)
+  mapfile -t others < <(printf '%s\n' h1 h2 h3 | grep -v "$holder")
+  API=${others[0]}
+  if [ "$1" = on ]; then place=$holder; else place=${others[0]}; fi
+  runs_on db "$place" || api volume move rows --to "$place" || return 1
+  eventually 120 standby_is rows .autoReady && eventually 60 is_served && is_on "$holder" 5
+}
+is_served() {
+  local target
+  for target in "$FLOATING" "[$(ipv6_of "${others[0]}")]" "[$(ipv6_of "${others[1]}")]"; do
+    fetch ca "$target" db.lan /cgi-bin/whoami -m 1 || return 1
+  done
+}
+has_moved() { [[ $(holders) = h? && $(holders) != "$holder" ]]; }
+keeps_answering() { for _ in {1..20}; do fetch ca "$FLOATING" db.lan && sleep 0.5 || return 1; done; }
+recovers() {
+  local start
+  start=$(now_ms)
+  check "the application answers at the address and over IPv6" eventually 30 is_served
+  echo "        after $(($(now_ms) - start)) ms"
+  check "one other node holds the address" eventually 15 has_moved
+  check "and the application keeps answering" keeps_answering
+  check "the health URL turns a load balancer away" eventually 30 not proxy_is_healthy ca "$holder"
+  for host in "${others[@]}"; do check "but not from $host" proxy_is_healthy ca "$host"; done
+}
+# block NFT-MATCH: between the holder and the others.
+block() {
+  local peers
+  peers="{ $(address_of "${others[0]}"), $(address_of "${others[1]}") }"
+  on "$holder" nft "table ip fault {
+    chain in { type filter hook input priority -10; ip saddr $peers $1 drop; }
+    chain out { type filter hook output priority -10; ip daddr $peers $1 drop; }
+  }"
+}
+unblock() { on "$holder" nft delete table ip fault; }
+
+echo "  -- a daemon that restarts"
+check "the cluster is whole" settle off
+ends TERM "$holder"
+launches "$holder" start
+check "keeps the address" stays_on "$holder"
+check "and its health URL" proxy_is_healthy ca "$holder"
+
+echo "  -- UDP is blocked"
+check "the cluster is whole" settle off
+block 'meta l4proto udp'
+recovers
+unblock
+
+echo "  -- the holder is cut off from the others"
+check "the cluster is whole" settle on
+block ''
+recovers
+unblock
+
+echo "  -- its daemon is stopped"
+check "the cluster is whole" settle on
+ends TERM "$holder"
+recovers
+check "it starts again" starts "$holder" start
+
+echo "  -- its daemon hangs"
+check "the cluster is whole" settle on
+signals STOP "$holder"
+recovers
+signals CONT "$holder"
+check "its health URL recovers" eventually 60 proxy_is_healthy ca "$holder"

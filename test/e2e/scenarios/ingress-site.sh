@@ -1,0 +1,57 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+# A site without internet: private names, plain HTTP, gRPC, IPv6, and a proxy in front. The client is the host laptop.
+machine_power_off
+for library in fleet probes programs ingress; do
+  # shellcheck source=/dev/null
+  source "$E2E/$library.sh"
+done
+if [ -z "${CI:-}" ] && ! can_get_traefik; then
+  echo "  SKIP  the ingress is not tested: install micromamba, which gets Traefik"
+  return
+fi
+fleet_up h1 laptop
+API=h1
+add_ipv6 h1 laptop
+check "a cluster begins" starts h1 cluster init --node-id h1
+check "Traefik is loaded" load_traefik h1
+check "and the application" load_image h1
+# Traefik serves HTTP/2 without TLS too, and logs the protocol of each request.
+check "a service speaks gRPC's protocol" api service create rpc --image "$(traefik_name)" --https rpc.lan:8080 \
+  --grpc true --detach -- --accesslog --entrypoints.rpc.address=:8080
+check "a service has private names and a port" \
+  echo_service web --https nas.lan:8000 --https nas:8000 --http plain.lan:8000 --publish 8088:8000
+check "the ingress is enabled" api ingress enable --email admin@example.com --trusted-proxy 10.250.0.12 \
+  --acme-server https://127.0.0.1:1/dir
+prints_root() { api certificate ca >"$MACHINE/root.pem"; }
+check "the cluster has an authority" eventually 30 prints_root
+for name in nas.lan nas; do
+  check "a client that trusts it gets https://$name" eventually 30 says 10.250.0.12 fetch laptop h1 $name
+done
+check "status has no complaint about them" eventually 30 api status
+get() { on "$1" curl -gsS --noproxy '*' -m 10 "${@:2}"; }
+check "a name is served over plain HTTP" says '10.250.0.12 /a' get laptop -H 'Host: plain.lan' http://h1/a
+speaks_http2() { fetch laptop h1 rpc.lan /call || true && says '/call HTTP/2.0' api service logs rpc; }
+check "gRPC reaches its service over HTTP/2" eventually 30 speaks_http2
+
+echo "  -- behind a proxy"
+forwarded=(-H 'Host: nas.lan' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' -w '%{http_code}')
+check "a trusted one is served on port 80, and names the client" says 192.0.2.7 get laptop "${forwarded[@]}" http://h1/
+check "any other is redirected" says 301 get laptop "${forwarded[@]}" "http://[$(ipv6_of h1)]/"
+check "the challenge is served on port 443" says 'no such challenge' \
+  get laptop -k https://h1/.well-known/acme-challenge/.
+
+echo "  -- IPv6"
+check "the ingress sees the client's address" says "$(ipv6_of laptop) " fetch laptop "[$(ipv6_of h1)]" nas.lan
+check "a published port answers" says /b get laptop "http://[$(ipv6_of h1)]:8088/b"
+check "also at ::1" says /c get h1 'http://[::1]:8088/c'
+head -c 20M /dev/urandom >"$MACHINE/upload"
+check "an upload arrives whole" says 20971520 \
+  fetch laptop "[$(ipv6_of h1)]" nas.lan /up --data-binary "@$MACHINE/upload" -H Expect:
+check "the daemon stops" ends TERM h1
+check "and IPv6 is still served" says /d fetch laptop "[$(ipv6_of h1)]" nas.lan /d
+check "it starts again" starts h1 start
+check "a port moves to one IPv4 address" api service update web --publish-rm 8000 --publish-add 127.0.0.1:8088:8000
+check "and closes on IPv6" eventually 10 refuses 7 connect get laptop "http://[$(ipv6_of h1)]:8088/"
+ends TERM h1
+check "reset" w h1 reset --yes
+check "ends the relay" eventually 10 not on h1 pgrep -f 'warren.* relay '
